@@ -21,6 +21,8 @@ const seconds = numberOption("seconds", 2);
 const workloads = [
   { name: "16 KiB batches", batch: { count: 16, size: 1010 }, connections: 4, pipelined: 5 },
   { name: "100 B records, acks=1", batch: { count: 1, size: 100 }, connections: 50, pipelined: 1 },
+  // The lightest for the sender: one write and one read for many requests.
+  { name: "100 B records, 50 in flight", batch: { count: 1, size: 100 }, connections: 4, pipelined: 50 },
 ];
 
 /** How often it is looked whether each broker leads a topic. */
@@ -97,7 +99,7 @@ async function measure(
     ),
   );
   const requestsPerSecond = results.reduce((sum, one) => sum + one.requestsPerSecond, 0);
-  const thousands = requestsPerSecond * seconds / 1_000;
+  const thousands = results.reduce((sum, one) => sum + one.requests, 0) / 1_000;
   return {
     requestsPerSecond,
     brokerUs: (cpuMs(broker.pid) - before) / thousands,

@@ -3,7 +3,7 @@
  * under way on each connection, and counts the answers. It speaks to the broker and to the bare server alike.
  */
 
-import { ByteWriter } from "../../src/core/bytes.ts";
+import { ByteWriter, concatenate } from "../../src/core/bytes.ts";
 import { codecOf, isFlexible } from "../../src/protocol/codec.ts";
 import { requestHeader } from "../../src/protocol/header.ts";
 import { fetch } from "../../src/protocol/messages/01_fetch.ts";
@@ -19,10 +19,15 @@ export interface Load {
   readonly pipelined: number;
   readonly frame: Uint8Array<ArrayBuffer>;
   readonly seconds: number;
+  /** Ends the load early, when so many bytes have been sent. */
+  readonly maxBytes?: number;
 }
 
 /** What came of it. */
 export interface LoadResult {
+  readonly requests: number;
+  /** Of requests and answers together. */
+  readonly bytes: number;
   readonly requestsPerSecond: number;
   readonly megabytesPerSecond: number;
   readonly p50Ms: number;
@@ -94,69 +99,89 @@ export async function run(load: Load): Promise<LoadResult> {
       await new Promise((resolve) => setTimeout(resolve, ACCEPTING_MS));
     }
   }
-  const endMs = performance.now() + load.seconds * 1000;
-  const latencies: number[] = [];
-  const totals = await Promise.all(
-    connections.map((connection) => runConnection(connection, load, { endMs, latencies })),
-  );
-  const requests = totals.reduce((sum, one) => sum + one.requests, 0);
-  const bytes = totals.reduce((sum, one) => sum + one.bytes, 0);
-  latencies.sort((a, b) => a - b);
-  const at = (part: number) =>
-    latencies[Math.min(latencies.length - 1, Math.floor(latencies.length * part))] ?? 0;
+  const frames = concatenate(Array.from({ length: load.pipelined }, () => load.frame));
+  const startMs = performance.now();
+  const course: Course = {
+    ...{ frames, endMs: startMs + load.seconds * 1000 },
+    ...{ bytesLeft: load.maxBytes ?? Infinity, bytes: 0, latencies: [] },
+  };
+  await Promise.all(connections.map((connection) => runConnection(connection, load, course)));
+  const seconds = (performance.now() - startMs) / 1000;
+  const { bytes } = course;
+  const latencies = Float64Array.from(course.latencies).sort();
+  const at = (part: number) => latencies[Math.floor(latencies.length * part)] ?? 0;
   return {
-    requestsPerSecond: requests / load.seconds,
-    megabytesPerSecond: bytes / load.seconds / 1e6,
+    requests: latencies.length,
+    bytes,
+    requestsPerSecond: latencies.length / seconds,
+    megabytesPerSecond: bytes / seconds / 1e6,
     p50Ms: at(0.5),
     p99Ms: at(0.99),
   };
 }
 
+/** What the connections of a load share. */
+interface Course {
+  /** The frame, as often as it may be under way. */
+  readonly frames: Uint8Array;
+  readonly endMs: number;
+  /** How much more may be sent. */
+  bytesLeft: number;
+  /** What was sent and received. */
+  bytes: number;
+  /** One for each answer, in milliseconds. */
+  readonly latencies: number[];
+}
+
+/** Sends a frame for each answer: one write for all answers of a read. */
 async function runConnection(
   connection: Deno.TcpConn,
   { connections, pipelined, frame }: Load,
-  { endMs, latencies }: { readonly endMs: number; readonly latencies: number[] },
-): Promise<{ requests: number; bytes: number }> {
+  course: Course,
+): Promise<void> {
   connection.setNoDelay(true);
   const buffer = new Uint8Array(connections >= MANY ? SMALL_READ_BYTES : LARGE_READ_BYTES);
+  const answers = new FrameCounter();
   const sentAt: number[] = [];
-  let requests = 0;
-  let bytes = 0;
-  let sending = Promise.resolve();
-  const send = () => {
-    sentAt.push(performance.now());
-    sending = sending.then(async () => {
-      for (let sent = 0; sent < frame.length;) sent += await connection.write(frame.subarray(sent));
-    });
-  };
-  for (let index = 0; index < pipelined; index++) send();
-  const header = new DataView(new ArrayBuffer(4));
-  let headerBytes = 0;
-  let left = 0;
-  while (sentAt.length > 0) {
+  let nowMs = performance.now();
+  for (let due = pipelined; due + sentAt.length > 0;) {
+    for (let index = 0; index < due; index++) sentAt.push(nowMs);
+    const length = due * frame.length;
+    course.bytesLeft -= length;
+    for (let sent = 0; sent < length;) sent += await connection.write(course.frames.subarray(sent, length));
     const count = await connection.read(buffer);
     if (count === null) throw new Error("the server closed the connection");
+    course.bytes += length + count;
+    nowMs = performance.now();
+    const answered = answers.endsIn(buffer, count);
+    for (let index = 0; index < answered; index++) course.latencies.push(nowMs - sentAt.shift()!);
+    due = nowMs < course.endMs && course.bytesLeft > 0 ? answered : 0;
+  }
+  connection.close();
+}
+
+/** Follows the frames of a stream without keeping them. */
+class FrameCounter {
+  #lengthBytes = 0;
+  /** The length as far as it was read, then what is missing of the content. */
+  #left = 0;
+
+  /** How many frames end within the next `count` bytes of the stream. */
+  endsIn(bytes: Uint8Array, count: number): number {
+    let ends = 0;
     for (let at = 0; at < count;) {
-      if (left === 0) {
-        header.setUint8(headerBytes++, buffer[at++]!);
-        if (headerBytes < 4) continue;
-        headerBytes = 0;
-        left = header.getInt32(0);
+      if (this.#lengthBytes < 4) {
+        this.#left = this.#left << 8 | bytes[at++]!;
+        this.#lengthBytes++;
         continue;
       }
-      const step = Math.min(left, count - at);
+      const step = Math.min(this.#left, count - at);
       at += step;
-      left -= step;
-      bytes += step;
-      if (left > 0) continue;
-      const now = performance.now();
-      latencies.push(now - sentAt.shift()!);
-      requests++;
-      bytes += frame.length;
-      if (now < endMs) send();
+      this.#left -= step;
+      if (this.#left > 0) continue;
+      this.#lengthBytes = 0;
+      ends++;
     }
+    return ends;
   }
-  await sending;
-  connection.close();
-  return { requests, bytes };
 }

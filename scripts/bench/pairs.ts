@@ -30,8 +30,8 @@ interface Figures {
 async function measure(broker: StartedBroker, { load, figure }: Workload): Promise<Figures> {
   const before = cpuSeconds([broker.pid]);
   const result = await run({ ...load, port: broker.port, seconds });
-  const requests = result.requestsPerSecond * seconds;
-  return { served: result[figure], usPerRequest: (cpuSeconds([broker.pid]) - before) * 1e6 / requests };
+  const usPerRequest = (cpuSeconds([broker.pid]) - before) * 1e6 / result.requests;
+  return { served: result[figure], usPerRequest };
 }
 
 for (const workload of workloads.filter(({ name }) => name.includes(option("only") ?? ""))) {

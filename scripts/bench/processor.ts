@@ -88,7 +88,7 @@ async function profile(executable: string, workload: Workload, directory: string
     const recording = runClient("perf", ["record", ...options, "--", "sleep", `${seconds}`], {
       timeoutMs: seconds * 1000 + 60_000,
     });
-    requests = (await run({ ...load, port, seconds })).requestsPerSecond * seconds;
+    requests = (await run({ ...load, port, seconds })).requests;
     await recording;
   } finally {
     await broker.stop();

@@ -136,7 +136,7 @@ async function fill(port: number, topic: string): Promise<void> {
   const frame = produceFrame(topic, { count: 16, size: RECORD_BYTES });
   for (let sent = 0; sent < totalBytes;) {
     const load = { port, frame, connections: 2, pipelined: 5, seconds: 0.5 };
-    sent += (await run(load)).megabytesPerSecond * 1e6 * load.seconds;
+    sent += (await run(load)).bytes;
   }
 }
 

@@ -41,6 +41,24 @@ export const workloads: readonly Workload[] = [
     figure: "requestsPerSecond",
   },
   {
+    name: "small appends, 50 in flight",
+    load: { connections: 4, pipelined: 50, frame: produceFrame(TOPIC, { count: 1, size: 100 }) },
+    figure: "requestsPerSecond",
+  },
+  {
+    name: "Metadata of 1,000 partitions",
+    load: { connections: 4, pipelined: 1, frame: requestFrame(metadata, 9, { topics: null }) },
+    ...{ figure: "requestsPerSecond", isWide: true },
+  },
+  {
+    name: "append to 1,000 partitions",
+    load: {
+      ...{ connections: 1, pipelined: 2 },
+      frame: produceFrame(WIDE_TOPIC, { count: 1, size: 1010 }, { partitions }),
+    },
+    ...{ figure: "megabytesPerSecond", isWide: true },
+  },
+  {
     name: "fetch from 1,000 partitions",
     load: {
       connections: 1,

@@ -1,6 +1,6 @@
 /** What a broker's life costs: starting, doing nothing, coming back after a crash. */
 
-import { type Load, produceFrame, run } from "../../load.ts";
+import { produceFrame, run } from "../../load.ts";
 import type { Figures } from "../figures.ts";
 import type { Peer } from "../peer.ts";
 import { untilProduced } from "../probe.ts";
@@ -77,8 +77,7 @@ async function fill(
   what: { readonly port: number; readonly topic: string; readonly bytes: number },
 ): Promise<void> {
   const frame = produceFrame(what.topic, { count: 980, size: 1000 });
-  const load: Load = { port: what.port, connections: 1, pipelined: 4, frame, seconds: 1 };
-  for (let filled = 0; filled < what.bytes;) filled += (await run(load)).megabytesPerSecond * 1e6;
+  await run({ port: what.port, connections: 1, pipelined: 4, frame, seconds: 600, maxBytes: what.bytes });
 }
 
 export const startAndIdle: Workload = {

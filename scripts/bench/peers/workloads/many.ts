@@ -64,6 +64,12 @@ interface RawLoad {
   readonly kind: "produce" | "consume" | "requests";
 }
 
+/**
+ * A run ends when it has sent so much, in 10^6 bytes. The faster peer would else go on into memory that was not made
+ * warm, and make the system write to the disk, both of which the slower one is spared.
+ */
+const MOST_SENT_MB = 1000;
+
 /** What the reading loads find there. */
 const TO_READ = { count: 980, size: 1000 };
 
@@ -79,14 +85,14 @@ async function runRaw(target: Target, bench: Bench, load: RawLoad): Promise<Figu
     const seconds = Math.max(1, 2 * bench.scale);
     const send = (what: Partial<Load>) =>
       run({ port, connections: 1, pipelined: 1, frame: new Uint8Array(0), seconds, ...what });
-    if (load.kind === "consume") await send({ frame: produceFrame(topic, TO_READ), seconds: 0.2 });
+    const maxBytes = MOST_SENT_MB * 1e6 * bench.scale;
+    if (load.kind === "consume") await send({ frame: produceFrame(topic, TO_READ), maxBytes: 10e6 });
     const frame = load.frame(topic);
     const { connections, pipelined } = load;
-    await send({ frame, connections, pipelined, seconds: 0.3 });
-    const { result, cost } = await costOf(target, () => send({ frame, connections, pipelined }));
-    const requests = result.requestsPerSecond * seconds;
+    await send({ frame, connections, pipelined, seconds: 0.3, maxBytes: maxBytes / 10 });
+    const { result, cost } = await costOf(target, () => send({ frame, connections, pipelined, maxBytes }));
     const figures: Figures = { peakRssMiB: cost.peakRssMiB };
-    const gigabytes = result.megabytesPerSecond * seconds / 1000;
+    const gigabytes = result.bytes / 1e9;
     if (load.kind === "produce") {
       figures.produceMBps = result.megabytesPerSecond;
       figures.produceCpuPerGB = cost.cpuSeconds / gigabytes;
@@ -95,7 +101,7 @@ async function runRaw(target: Target, bench: Bench, load: RawLoad): Promise<Figu
       figures.consumeCpuPerGB = cost.cpuSeconds / gigabytes;
     } else {
       figures.requestsPerSecond = result.requestsPerSecond;
-      figures.requestCpuMicros = cost.cpuSeconds / requests * 1e6;
+      figures.requestCpuMicros = cost.cpuSeconds / result.requests * 1e6;
       figures.ackP99Ms = result.p99Ms;
     }
     return figures;
@@ -144,7 +150,7 @@ function raw(
   const { load, ...more } = options;
   return {
     ...{ name, title, on: "broker", warmUp: WARM_UP, ...more },
-    writesMB: rawLoads[load].kind === "produce" ? 1500 : 300,
+    writesMB: rawLoads[load].kind === "produce" ? MOST_SENT_MB * 1.5 : 300,
     runOn: (target, bench) => runRaw(target, bench, rawLoads[load]),
   };
 }
