@@ -47,6 +47,7 @@ import { type ReplicaEvents, ReplicaManager } from "./replica_manager.ts";
 import { Replication } from "./replication/replication.ts";
 import { SchemaChecks } from "./schema_checks.ts";
 import type { Tiering, TieringParts } from "./tiering/tiering.ts";
+import { TopicDescriptions } from "./topic_descriptions.ts";
 import { TransactionCoordinator } from "./transactions/transaction_coordinator.ts";
 
 export interface BrokerOptions {
@@ -259,6 +260,7 @@ export class Broker {
         },
       }),
       schemaChecks: new SchemaChecks(options.schemas, platform),
+      descriptions: new TopicDescriptions(metadata),
       fetchSessions: new FetchSessions(platform.random),
       isInTouch: () => this.#lifecycle?.isInTouch === true && options.isInTouch?.() !== false,
       advertised: options.advertised,

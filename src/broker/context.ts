@@ -18,6 +18,7 @@ import type { MetadataCache } from "./metadata_cache.ts";
 import type { ProducerIds } from "./producer_ids.ts";
 import type { ReplicaManager } from "./replica_manager.ts";
 import type { SchemaChecks } from "./schema_checks.ts";
+import type { TopicDescriptions } from "./topic_descriptions.ts";
 import type { TransactionCoordinator } from "./transactions/transaction_coordinator.ts";
 
 export interface BrokerContext {
@@ -29,6 +30,7 @@ export interface BrokerContext {
   readonly access: Access;
   readonly quotas: ClientQuotas;
   readonly metadata: MetadataCache;
+  readonly descriptions: TopicDescriptions;
   readonly replicas: ReplicaManager;
   readonly logMoves: LogMoves;
   readonly rates: PartitionRates;

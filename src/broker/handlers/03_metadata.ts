@@ -10,7 +10,7 @@
 
 import { mapSteps, type Steps, waitFor } from "../../core/steps.ts";
 import { ZERO_UUID } from "../../core/uuid.ts";
-import type { PartitionImage, TopicImage } from "../../metadata/image.ts";
+import type { TopicImage } from "../../metadata/image.ts";
 import { ErrorCode } from "../../protocol/error_codes.ts";
 import {
   metadata,
@@ -27,8 +27,8 @@ import { brokerAddress } from "../broker_address.ts";
 import type { BrokerContext } from "../context.ts";
 import { forwardToController } from "../forwarding.ts";
 import { isInternalTopic, isValidTopicName } from "../../core/topic_names.ts";
+import type { TopicDescription as Topic } from "../topic_descriptions.ts";
 
-type Topic = MetadataResponse["topics"][number];
 const UNAUTHORIZED = ErrorCode.TOPIC_AUTHORIZATION_FAILED;
 
 type RequestedTopic = NonNullable<MetadataRequest["topics"]>[number];
@@ -111,7 +111,7 @@ function* describeTopics(
   const topics = everything
     ? yield* mapSteps(
       [...image.topics.byName.values()],
-      (topic) => isSeen(topic) ? withRights(describeTopic(broker, topic, context)) : null,
+      (topic) => isSeen(topic) ? withRights(broker.descriptions.of(topic, context.apiVersion)) : null,
     )
     : yield* mapSteps(
       request.topics ?? [],
@@ -184,11 +184,11 @@ function describeRequested(
     }
     return topic === undefined
       ? refuse(ErrorCode.UNKNOWN_TOPIC_ID, { name: null, topicId })
-      : describeTopic(broker, topic, context);
+      : broker.descriptions.of(topic, context.apiVersion);
   }
   if (!broker.access.allows(context, TopicRight.DESCRIBE, name)) return refuse(UNAUTHORIZED, { name });
   const topic = broker.metadata.topic(name);
-  if (topic !== undefined) return describeTopic(broker, topic, context);
+  if (topic !== undefined) return broker.descriptions.of(topic, context.apiVersion);
   const created = creations.get(name);
   const errorCode = !isValidTopicName(name)
     ? ErrorCode.INVALID_TOPIC_EXCEPTION
@@ -196,38 +196,4 @@ function describeRequested(
     ? ErrorCode.UNKNOWN_TOPIC_OR_PARTITION
     : created;
   return { errorCode, name, isInternal: isInternalTopic(name), partitions: [] };
-}
-
-function describeTopic(broker: BrokerContext, topic: TopicImage, context: RequestContext): Topic {
-  return {
-    errorCode: ErrorCode.NONE,
-    name: topic.name,
-    topicId: topic.id,
-    isInternal: isInternalTopic(topic.name),
-    partitions: topic.partitions.map((partition, index) =>
-      describePartition(broker, partition, index, context)
-    ),
-  };
-}
-
-function describePartition(
-  broker: BrokerContext,
-  partition: PartitionImage,
-  index: number,
-  context: RequestContext,
-): Topic["partitions"][number] {
-  const { replicas, isr, leader, leaderEpoch } = partition;
-  const offlineReplicas = broker.metadata.offlineReplicas(partition);
-  // Up to v4 clients cannot handle offline replicas, so they are left out (KIP-112).
-  const shown = (ids: readonly number[]) =>
-    context.apiVersion >= 5 ? ids : ids.filter((id) => !offlineReplicas.some((offline) => offline === id));
-  return {
-    errorCode: leader < 0 ? ErrorCode.LEADER_NOT_AVAILABLE : ErrorCode.NONE,
-    partitionIndex: index,
-    leaderId: leader,
-    leaderEpoch,
-    replicaNodes: shown(replicas),
-    isrNodes: shown(isr),
-    offlineReplicas,
-  };
 }
