@@ -13,6 +13,8 @@ const SMALLEST_CHUNK_BYTES = 4 * 1024;
 const LARGEST_CHUNK_BYTES = 1024 * 1024;
 /** After this many appended bytes without a read of its end, a log is not cached until it is read again. */
 const UNREAD_BYTES = 16 * 1024 * 1024;
+/** The same before the first such read: thousands of logs that nobody reads would push out those that are read. */
+const NEVER_READ_BYTES = 4 * 1024;
 /** Larger appends get a chunk for themselves, of a multiple of this. */
 const LARGE_CHUNK_STEP_BYTES = 256 * 1024;
 
@@ -145,8 +147,8 @@ export class LogTail {
   #chunks: TailChunk[] = [];
   #nextChunkBytes = SMALLEST_CHUNK_BYTES;
   #current: TailChunk | null = null;
-  /** The appended bytes since the last read. */
-  #unreadBytes = 0;
+  /** How many more bytes are cached unless a reader comes. */
+  #allowedBytes = NEVER_READ_BYTES;
 
   /** How often the log has been cut. */
   readonly truncations: () => number;
@@ -174,7 +176,7 @@ export class LogTail {
 
   /** A reader is at or near the end of the log, so the next appends are worth a copy in memory. */
   onReader(): void {
-    this.#unreadBytes = 0;
+    this.#allowedBytes = UNREAD_BYTES;
   }
 
   /**
@@ -182,11 +184,12 @@ export class LogTail {
    * Returns false when they are too large or nobody reads them; the cache is then empty.
    */
   append(bytes: Uint8Array, segment: Segment, at: { position: number; baseOffset: number }): boolean {
-    if (this.#unreadBytes > UNREAD_BYTES) {
+    if (bytes.length > this.#allowedBytes) {
+      this.#allowedBytes = 0;
       if (this.#chunks.length > 0) this.clear();
       return false;
     }
-    this.#unreadBytes += bytes.length;
+    this.#allowedBytes -= bytes.length;
     let chunk = this.#current;
     const fits = chunk !== null && chunk.segment === segment &&
       chunk.length + bytes.length <= chunk.bytes.length;

@@ -179,6 +179,7 @@ Deno.test("large records are held in their file, which stays open until they are
 
 Deno.test("what was appended last is held in its file as well, as long as the log is not cut", async () => {
   const log = await open(new CachingDisk(), 1 << 20);
+  log.tail.onReader();
   append(log, [100, 20_000, 20_000]);
   const read = () => log.read(1, 50_000, { upTo: 3, minOneBatch: true });
   const [first, second] = [read(), read()];

@@ -12,10 +12,11 @@ import { CrashDisk } from "../../../harness/crash_disk.ts";
 import { batchOf, bytesOf, logContext } from "../../../harness/log_world.ts";
 
 /** A log of one segment whose appends go to the file and to the tail. */
-function makeLog(cache: TailCache, disk: CrashDisk, name: string) {
+function makeLog(cache: TailCache, disk: CrashDisk, name: string, { isRead = true } = {}) {
   disk.makeDirectory(`/${name}`);
   const segment = createSegment(logContext(disk).context, `/${name}`, 0);
   const tail = new LogTail(cache, () => state.truncations);
+  if (isRead) tail.onReader();
   const batches: { baseOffset: number; lastOffset: number; position: number; bytes: Uint8Array }[] = [];
   const state = { end: 0, truncations: 0 };
   return {
@@ -166,4 +167,16 @@ Deno.test("what nobody reads is not kept, from the first read on it is again", (
   log.tail.onReader();
   log.append([value]);
   assert.equal(log.tail.firstOffset, log.batches.at(-1)!.baseOffset);
+});
+
+Deno.test("a log that was never read takes no memory from those that are read", () => {
+  const cache = new TailCache(64 * 1024);
+  const disk = new CrashDisk();
+  const [read, unread] = [makeLog(cache, disk, "a"), makeLog(cache, disk, "b", { isRead: false })];
+  read.append(["kept"]);
+  const { usedBytes } = cache;
+  for (let count = 0; count < 200; count++) unread.append(["x".repeat(1000)]);
+  assert.equal(cache.usedBytes, usedBytes);
+  assert.equal(read.tail.firstOffset, 0);
+  assert.equal(unread.tail.firstOffset, Infinity);
 });
