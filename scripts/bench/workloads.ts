@@ -15,6 +15,8 @@ export interface Workload {
 }
 
 export const TOPIC = "bench";
+/** A topic whose appends wait before they are acknowledged, as those with replicas do. */
+const FLUSHED_TOPIC = "bench-flushed";
 /** A topic with many partitions, each with some records. */
 const WIDE_TOPIC = "bench-wide";
 const partitions = Array.from({ length: 1000 }, (_, partition) => partition);
@@ -43,6 +45,11 @@ export const workloads: readonly Workload[] = [
   {
     name: "small appends, 50 in flight",
     load: { connections: 4, pipelined: 50, frame: produceFrame(TOPIC, { count: 1, size: 100 }) },
+    figure: "requestsPerSecond",
+  },
+  {
+    name: "appends that wait, 5 in flight",
+    load: { connections: 10, pipelined: 5, frame: produceFrame(FLUSHED_TOPIC, { count: 1, size: 100 }) },
     figure: "requestsPerSecond",
   },
   {
@@ -100,8 +107,12 @@ export async function createTopic(port: number, { isWide = false }: Partial<Work
   const send = (frame: Uint8Array<ArrayBuffer>) =>
     run({ port, connections: 1, pipelined: 1, frame, seconds: 0 });
   await send(requestFrame(metadata, 9, { topics: [{ name: TOPIC }], allowAutoTopicCreation: true }));
+  const create = (name: string, numPartitions: number, configs: { name: string; value: string }[] = []) => {
+    const topics = [{ name, numPartitions, replicationFactor: 1, configs }];
+    return send(requestFrame(createTopics, 6, { topics, timeoutMs: 30_000 }));
+  };
+  await create(FLUSHED_TOPIC, 1, [{ name: "flush.messages", value: "1" }]);
   if (!isWide) return;
-  const topic = { name: WIDE_TOPIC, numPartitions: partitions.length, replicationFactor: 1 };
-  await send(requestFrame(createTopics, 6, { topics: [topic], timeoutMs: 30_000 }));
+  await create(WIDE_TOPIC, partitions.length);
   await send(produceFrame(WIDE_TOPIC, { count: 4, size: 1010 }, { partitions }));
 }

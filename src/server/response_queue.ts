@@ -48,6 +48,7 @@ export class ResponseQueue {
   readonly #times: ConnectionTimes;
   readonly #pending: PendingResponse[] = [];
   #writing = false;
+  #isFlushDue = false;
 
   constructor(
     stream: Connection,
@@ -87,6 +88,16 @@ export class ResponseQueue {
       pending.isLong = pending.stats.isLong(body);
       pending.readyMs = this.#times.nowMs = this.#tools.clock.monotonicMs();
     }
+    if (this.size > 1) void this.#flushSoon();
+    else this.flush();
+  }
+
+  /** Requests that waited for the same event get their answers one right after the other: one write takes them all. */
+  async #flushSoon(): Promise<void> {
+    if (this.#isFlushDue) return;
+    this.#isFlushDue = true;
+    await Promise.resolve();
+    this.#isFlushDue = false;
     this.flush();
   }
 

@@ -109,6 +109,26 @@ Deno.test("answers are in the order of the requests, whatever the handlers do", 
   });
 });
 
+Deno.test("answers that waited for the same event leave in one write", async () => {
+  const replicated = Promise.withResolvers<{ errorCode: number }>();
+  let waiting = 0;
+  const waits = handler(heartbeat, () => {
+    waiting++;
+    return replicated.promise;
+  }, { overlap: "same" });
+  await withServer([waits], async (connect) => {
+    const connection = await connect();
+    for (let id = 0; id < 5; id++) await connection.write(frame(heartbeat, 4, id, heartbeatBody));
+    await until(() => waiting === 5, "five requests");
+    const space = new Uint8Array(4096);
+    const firstRead = connection.read(space);
+    replicated.resolve({ errorCode: 0 });
+    const length = await firstRead;
+    assert.equal(length, 5 * (4 + new ByteReader(space).readInt32()));
+    connection.close();
+  });
+});
+
 Deno.test("a request begins when those before it are done, but where their order cannot be seen", async () => {
   const log: string[] = [];
   const finish: (() => void)[] = [];
