@@ -22,6 +22,7 @@ export const figureKinds = {
   consumeCpuPerGB: less("broker CPU per GB consumed", "s"),
   consumeCpuPerMillion: less("broker CPU per million records consumed", "s"),
   requestCpuMicros: less("broker CPU per request", "µs"),
+  senderCpuMicros: less("sender's CPU per request", "µs"),
   transactionsPerSecond: more("commits", "/s"),
   commitP50Ms: less("p50 of a commit", "ms"),
   commitP99Ms: less("p99 of a commit", "ms"),

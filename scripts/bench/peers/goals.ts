@@ -2,7 +2,7 @@
 
 import type { FigureName } from "./figures.ts";
 import { type BenchResult, rowsOf, type WorkloadResult } from "./results.ts";
-import { TENTH } from "./workload.ts";
+import { ONE_BROKER, TENTH } from "./workload.ts";
 
 /** What ten times as many may take, and the part of it that counts as noise. */
 export const growth = { atMost: 10, noise: 0.1 };
@@ -37,6 +37,10 @@ interface Goal {
   readonly atLeast?: number;
 }
 
+const THROUGHPUT: readonly FigureName[] = ["produceMBps", "consumeMBps", "requestsPerSecond"];
+const PROCESSOR_TIME: readonly FigureName[] = ["produceCpuPerGB", "consumeCpuPerGB", "requestCpuMicros"];
+const LATENCY: readonly FigureName[] = ["endToEndMeanMs", "p50Ms", "p99Ms", "p999Ms", "ackP99Ms"];
+
 const goals: readonly Goal[] = [
   {
     what: "broker CPU per GB produced, acks=1, 1 KB records in batches of 16 KiB and more",
@@ -44,13 +48,16 @@ const goals: readonly Goal[] = [
     workloads: ["1k", "1k-64k-batches", "raw-16k", "raw-1m"],
     atMost: 0.5,
   },
-  { what: "produce throughput, every workload", figures: ["produceMBps"], atLeast: 1 },
-  { what: "consume throughput, every workload", figures: ["consumeMBps"], atLeast: 1 },
+  { what: "throughput, every workload", figures: THROUGHPUT, atLeast: 1 },
+  { what: "broker CPU, every workload", figures: [...PROCESSOR_TIME, "brokerCpuShare"], atMost: 1 },
+  { what: "latency, every workload", figures: LATENCY, atMost: 1 },
   {
     what: "throughput where the broker is the bottleneck",
-    figures: ["produceMBps", "consumeMBps", "requestsPerSecond"],
-    workloads: ["raw-16k", "raw-1m", "raw-fetch", "50-connections", "1000-connections", "metadata"],
-    atLeast: 2,
+    ...{ figures: THROUGHPUT, workloads: ["raw-16k", "raw-fetch", "metadata"], atLeast: 3 },
+  },
+  {
+    what: "the same where the kernel does most of the work",
+    ...{ figures: THROUGHPUT, workloads: ["raw-1m", "50-connections", "1000-connections"], atLeast: 2 },
   },
   {
     what: "p99 and p99.9 end to end, at 10,000 records/s and at 70% of the peak",
@@ -86,10 +93,16 @@ const goals: readonly Goal[] = [
   },
   { what: "idle RSS", figures: ["idleRssMiB"], atMost: 0.1 },
   { what: "RSS under load, every workload", figures: ["peakRssMiB"], atMost: 0.25 },
+  { what: "throughput beside the bare server", figures: THROUGHPUT, against: "bare server", atLeast: 0.85 },
   {
-    what: "throughput beside the bare server",
-    figures: ["produceMBps", "consumeMBps", "requestsPerSecond"],
-    ...{ against: "bare server", atLeast: 0.6 },
+    what: "broker CPU beside the bare server",
+    figures: PROCESSOR_TIME,
+    against: "bare server",
+    atMost: 1.25,
+  },
+  {
+    what: "throughput of two brokers beside one on two cores, with the lightest sender",
+    ...{ figures: THROUGHPUT, against: ONE_BROKER, workloads: ["cores-pipelined"], atLeast: 1.6 },
   },
   { what: "time and memory with ten times as many partitions or connections", against: TENTH, ...growth },
 ];

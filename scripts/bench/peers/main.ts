@@ -20,7 +20,7 @@ import { PairRunner } from "./runner.ts";
 import { type SluiceForm, sluicePeer } from "./sluice_peer.ts";
 import { tansuPeer } from "./tansu_peer.ts";
 import { runSweep } from "./sweep.ts";
-import { type Bench, TENTH, type Workload } from "./workload.ts";
+import { type Bench, ONE_BROKER, TENTH, type Workload } from "./workload.ts";
 import { allWorkloads, SWEEP } from "./workloads/all.ts";
 import { option } from "../options.ts";
 
@@ -30,7 +30,7 @@ const isShort = flag("short");
 const only = option("only")?.split(",");
 const pairs = Number(option("pairs") ?? (isShort ? 2 : 5));
 const scale = Number(option("scale") ?? (isShort ? 0.4 : 1));
-const minutes = Number(option("minutes") ?? (isShort ? 12 : 35));
+const minutes = Number(option("minutes") ?? (isShort ? 15 : 90));
 /** What a workload may take of what is left, in even shares: most need less than theirs. */
 const GENEROSITY = 2;
 const recoveryBytes = Number(option("recovery-gb") ?? (isShort ? 1 : 10)) * 1e9;
@@ -59,7 +59,13 @@ async function usable(
   return workloads.filter(({ name, against = "Kafka" }) => !missing.has(name) && !missing.has(against));
 }
 
-async function ourPeer(): Promise<Peer> {
+/** Sluice as it comes, and with a broker for each core. */
+interface OurPeers {
+  readonly usual: Peer;
+  readonly allCores: Peer;
+}
+
+async function ourPeers(): Promise<OurPeers> {
   const form = (option("form") ?? "executable") as SluiceForm;
   const executable = option("executable");
   if (form === "executable" && executable === undefined) {
@@ -67,7 +73,11 @@ async function ourPeer(): Promise<Peer> {
     const { success, output } = await runProgram(Deno.execPath(), ["run", "-A", "scripts/compile.ts"]);
     if (!success) throw new Error(output);
   }
-  return await sluicePeer(executable === undefined ? { form } : { form, executable });
+  const options = executable === undefined ? { form } : { form, executable };
+  return {
+    usual: await sluicePeer(options),
+    allCores: await sluicePeer({ ...options, cores: navigator.hardwareConcurrency }),
+  };
 }
 
 function machine(): string {
@@ -116,7 +126,7 @@ function peakOf({ workloads }: BenchResult): number | undefined {
 /** Runs what was chosen, in order, and writes what there is after each workload. */
 class Session {
   readonly #runner: PairRunner;
-  readonly #ours: Peer;
+  readonly #ours: OurPeers;
   readonly #others: ReadonlyMap<string, Peer>;
   readonly #java: string;
   #result: BenchResult;
@@ -124,7 +134,7 @@ class Session {
   constructor(
     parts: {
       readonly runner: PairRunner;
-      readonly ours: Peer;
+      readonly ours: OurPeers;
       readonly others: ReadonlyMap<string, Peer>;
       readonly java: string;
       readonly result: BenchResult;
@@ -155,22 +165,22 @@ class Session {
 
   async #runOne(workload: Workload, endMs: number): Promise<void> {
     const startMs = performance.now();
+    const ours = workload.against === ONE_BROKER ? this.#ours.allCores : this.#ours.usual;
     const theirs = this.#others.get(workload.against ?? "Kafka")!;
-    const conditions = conditionsNow([this.#ours.version, theirs.version, this.#java]);
+    const conditions = conditionsNow([ours.version, theirs.version, this.#java]);
     const { bench } = this.#runner;
+    bench.peakRecordsPerSecond ??= peakOf(this.#result);
     if (workload.name === SWEEP) {
-      bench.peakRecordsPerSecond ??= peakOf(this.#result);
-      const points = await runSweep(this.#runner, [this.#ours, theirs]);
+      const points = await runSweep(this.#runner, [ours, theirs]);
       this.#result = { ...this.#result, sweep: { points, conditions } };
     } else {
-      bench.peakRecordsPerSecond ??= peakOf(this.#result);
-      const found = await this.#runner.run(workload, [this.#ours, theirs], { pairs, endMs });
+      const found = await this.#runner.run(workload, [ours, theirs], { pairs, endMs });
       const { name, title } = workload;
       const result = { name, title, against: theirs.name, ...found, conditions };
       // A failure does not take the place of what was measured before.
       const earlier = this.#result.workloads.find((one) => one.name === name);
       if (found.pairs.length > 0 || earlier === undefined) this.#result = withWorkload(this.#result, result);
-      console.log(printed(result, this.#ours.name));
+      console.log(printed(result, ours.name));
     }
     console.log(`  ${((performance.now() - startMs) / 1000).toFixed(0)} s`);
     await write(this.#result);
@@ -194,10 +204,9 @@ async function main(): Promise<void> {
   const wanted = chosen();
   const nats = wanted.some(({ against }) => against === "NATS") ? await natsPeer() : null;
   const clients = await prepareClients(tools, { nats: nats !== null });
-  const ours = await ourPeer();
-  const others = new Map(
-    [kafkaPeer(tools), barePeer, { ...ours, name: TENTH }].map((peer) => [peer.name, peer]),
-  );
+  const ours = await ourPeers();
+  const ourselves = [TENTH, ONE_BROKER].map((name) => ({ ...ours.usual, name }));
+  const others = new Map([kafkaPeer(tools), barePeer, ...ourselves].map((peer) => [peer.name, peer]));
   if (nats !== null && clients.hasNats) others.set(nats.name, nats);
   const tansu = await tansuPeer();
   if (tansu !== null) others.set(tansu.name, tansu);

@@ -5,6 +5,8 @@ export interface Peer {
   readonly name: string;
   /** What and which version, for the report. */
   readonly version: string;
+  /** How many brokers one start brings up; 1 unless set. */
+  readonly brokers?: number;
   /** Makes what must be there before the first start (Kafka's formatting); not part of any figure. */
   prepare(directory: string, options?: StartOptions): Promise<void>;
   /** Starts it on a prepared directory. Resolves at once, whether it serves yet or not. */

@@ -9,16 +9,31 @@ const STOLEN_SHARE = 0.002;
 /** How often such a run is made at most. */
 const MOST_TRIES = 3;
 
+/** The fields of /proc/PID/stat behind the name, which is in parentheses and may hold anything. */
+function statFields(pid: number): string[] {
+  const text = Deno.readTextFileSync(`/proc/${pid}/stat`);
+  return text.slice(text.lastIndexOf(")") + 2).split(" ");
+}
+
 /** The processor seconds, user and system, that all threads of these processes have used so far. */
 export function cpuSeconds(pids: readonly number[]): number {
   let ticks = 0;
-  for (const pid of pids) {
-    const text = Deno.readTextFileSync(`/proc/${pid}/stat`);
-    // The name in parentheses may hold anything; utime and stime are the 12th and 13th field behind it.
-    const fields = text.slice(text.lastIndexOf(")") + 2).split(" ");
-    ticks += Number(fields[11]) + Number(fields[12]);
-  }
+  for (const fields of pids.map(statFields)) ticks += Number(fields[11]) + Number(fields[12]);
   return ticks / TICKS_PER_SECOND;
+}
+
+/** A process and those that it has started. */
+export function withChildren(parent: number): number[] {
+  const isChild = (pid: number) => {
+    try {
+      return Number(statFields(pid)[1]) === parent;
+    } catch {
+      // It has ended meanwhile.
+      return false;
+    }
+  };
+  const all = [...Deno.readDirSync("/proc")].map(({ name }) => Number(name)).filter(Number.isInteger);
+  return [parent, ...all.filter(isChild)];
 }
 
 function statusBytes(pids: readonly number[], field: string): number {
@@ -85,20 +100,6 @@ export async function runClient(
 /** Resolves after `ms`. */
 export function sleep(ms: number): Promise<void> {
   return new Promise((resolve) => setTimeout(resolve, ms));
-}
-
-/**
- * Fills a file with so many bytes and removes it. What is free afterwards the kernel has used a moment ago: in a
- * virtual machine, memory that nobody has used for a while costs whoever touches it first several times as much,
- * and that would be neither peer's doing.
- */
-export function warmFreeMemory(directory: string, bytes: number): void {
-  const path = `${directory}/warm`;
-  const chunk = new Uint8Array(1024 * 1024);
-  const file = Deno.openSync(path, { write: true, create: true, truncate: true });
-  for (let written = 0; written < bytes; written += chunk.length) file.writeSync(chunk);
-  file.close();
-  Deno.removeSync(path);
 }
 
 /** For how long the host of this virtual machine has kept its processors from work that was there, in seconds. */

@@ -4,7 +4,7 @@ import { figureKinds, type FigureName } from "./figures.ts";
 import { type GoalState, goalStates, growth } from "./goals.ts";
 import type { Plot } from "./plots.ts";
 import { type BenchResult, type Conditions, type Row, rowsOf, type WorkloadResult } from "./results.ts";
-import { TENTH } from "./workload.ts";
+import { ONE_BROKER, TENTH } from "./workload.ts";
 import { allWorkloads } from "./workloads/all.ts";
 
 const OURS = "Sluice";
@@ -141,6 +141,7 @@ const image = ({ title, file }: Plot) => [`![${title}](${file})`, ""];
 
 const OTHERS: readonly { readonly against: string; readonly title: string }[] = [
   { against: "bare server", title: "Beside a server that only appends and reads" },
+  { against: ONE_BROKER, title: "A broker for each core beside one broker" },
   { against: "NATS", title: "Beside NATS JetStream" },
   { against: "Tansu", title: "Beside Tansu, which keeps records in memory" },
 ];

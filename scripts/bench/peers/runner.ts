@@ -4,8 +4,8 @@ import { messageOf } from "../../../src/core/errors.ts";
 import type { Figures } from "./figures.ts";
 import type { Peer, PeerProcess } from "./peer.ts";
 import { untilBrokers } from "./probe.ts";
-import { warmFreeMemory } from "./process.ts";
 import type { Pair } from "./results.ts";
+import { warmFreeMemory } from "./warm_memory.ts";
 import type { Bench, Target, Workload } from "./workload.ts";
 import { warmBroker } from "./workloads/many.ts";
 
@@ -50,12 +50,12 @@ export class PairRunner {
     const processes = await this.#start(peer, kind, `${directory}/data`);
     const target = targetOf(peer, processes);
     this.#serving.set(peer, { target, processes });
-    const brokers = kind === "cluster" ? 3 : 1;
+    const brokers = kind === "cluster" ? 3 : peer.brokers ?? 1;
     for (const { port } of processes) {
       if (peer.untilServing !== undefined) await peer.untilServing(port, START_TIMEOUT_MS);
       else await untilBrokers(port, brokers, START_TIMEOUT_MS);
     }
-    if (kind === "broker" && peer.untilServing === undefined) await warmBroker(target, this.bench);
+    if (brokers === 1 && peer.untilServing === undefined) await warmBroker(target, this.bench);
     return target;
   }
 
@@ -111,7 +111,7 @@ export class PairRunner {
         return await workload.runWith!(peer, bench);
       }
       const target = await this.targetOf(peer, workload.on);
-      warmFreeMemory(bench.directory, (workload.writesMB ?? 300) * 1e6 * bench.scale);
+      warmFreeMemory((workload.writesMB ?? 300) * 1e6 * bench.scale);
       return await workload.runOn!(target, bench);
     } catch (error) {
       throw new Error(`${peer.name}: ${messageOf(error)}`);

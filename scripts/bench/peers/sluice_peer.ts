@@ -23,6 +23,8 @@ export interface SluiceOptions {
   readonly form: SluiceForm;
   /** Which executable; dist/sluice unless set. */
   readonly executable?: string;
+  /** For how many cores it starts brokers; 1 unless set. */
+  readonly cores?: number;
 }
 
 async function versionOf(form: SluiceForm, start: readonly string[]): Promise<string> {
@@ -36,6 +38,7 @@ async function versionOf(form: SluiceForm, start: readonly string[]): Promise<st
 /** Sluice in one of its forms. */
 export async function sluicePeer(options: SluiceOptions): Promise<Peer> {
   const executable = options.executable ?? `${root}dist/sluice`;
+  const { cores = 1 } = options;
   const start = program(options.form, executable);
   const spawn = (directory: string, started: StartOptions, words: readonly string[]) => {
     const { port = freePort(), tls, httpPort } = started;
@@ -54,8 +57,9 @@ export async function sluicePeer(options: SluiceOptions): Promise<Peer> {
   return {
     name: "Sluice",
     version: await versionOf(options.form, start),
+    brokers: cores,
     prepare: (directory) => Deno.mkdir(directory, { recursive: true }),
-    spawn: (directory, started = {}) => spawn(directory, started, []),
+    spawn: (directory, started = {}) => spawn(directory, started, cores > 1 ? ["--cores", `${cores}`] : []),
     async spawnThree(directory): Promise<readonly PeerProcess[]> {
       const controllers = [1, 2, 3].map((id) => ({ id, port: freePort() }));
       const list = controllers.map(({ id, port }) => `${id}@127.0.0.1:${port}`).join(",");

@@ -37,7 +37,7 @@ async function touchAll(kafka: Kafka, topic: string, partitions: number): Promis
 export async function withTopic<T>(
   bootstrap: string,
   shape: TopicShape,
-  task: (topic: string) => Promise<T>,
+  task: (topic: string, admin: Admin) => Promise<T>,
 ): Promise<T> {
   const topic = `bench-${crypto.randomUUID().slice(0, 8)}`;
   const kafka = new Kafka({ brokers: bootstrap.split(","), logLevel: logLevel.NOTHING });
@@ -57,7 +57,7 @@ export async function withTopic<T>(
     });
     await untilLed(admin, topic, shape.partitions);
     if (shape.partitions > 1) await touchAll(kafka, topic, shape.partitions);
-    return await task(topic);
+    return await task(topic, admin);
   } finally {
     await admin.deleteTopics({ topics: [topic], timeout: 60_000 }).catch(() => {});
     // The files go after the answer: with many of them that should not be in the next run of the other peer.

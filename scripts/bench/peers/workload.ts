@@ -34,6 +34,9 @@ export const WARM_UP = 0.4;
 /** The other side of what Sluice does with ten times as many: Sluice with a tenth of them. */
 export const TENTH = "a tenth";
 
+/** The other side of Sluice with a broker for each core. */
+export const ONE_BROKER = "one broker";
+
 /** What is measured on each peer in turn. */
 export interface Workload {
   readonly name: string;
@@ -47,7 +50,7 @@ export interface Workload {
   /** How much of the whole time it may take, compared with the usual 1. */
   readonly share?: number;
   /** What is on the other side; Kafka unless set. */
-  readonly against?: "NATS" | "Tansu" | "bare server" | typeof TENTH;
+  readonly against?: "NATS" | "Tansu" | "bare server" | typeof TENTH | typeof ONE_BROKER;
   /** What the report calls the two sides, where their names do not say it. */
   readonly sides?: readonly [ours: string, theirs: string];
   /** About how much it writes at full scale, in 10^6 bytes; 300 unless set. */

@@ -2,6 +2,7 @@
 
 import type { Workload } from "../workload.ts";
 import { clusterWorkloads } from "./cluster.ts";
+import { coreWorkloads } from "./cores.ts";
 import { latencyWorkloads } from "./latency.ts";
 import { recovery, startAndIdle } from "./life.ts";
 import { bareWorkloads, manyWorkloads, rawWorkloads, tansuWorkloads } from "./many.ts";
@@ -26,6 +27,7 @@ export const allWorkloads: readonly Workload[] = [
   tlsWorkload,
   ...otherClientWorkloads,
   ...bareWorkloads,
+  ...coreWorkloads,
   ...natsWorkloads,
   ...tansuWorkloads,
   ...clusterWorkloads,

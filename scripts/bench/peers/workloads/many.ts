@@ -68,7 +68,7 @@ interface RawLoad {
  * A run ends when it has sent so much, in 10^6 bytes. The faster peer would else go on into memory that was not made
  * warm, and make the system write to the disk, both of which the slower one is spared.
  */
-const MOST_SENT_MB = 1000;
+export const MOST_SENT_MB = 1000;
 
 /** What the reading loads find there. */
 const TO_READ = { count: 980, size: 1000 };
