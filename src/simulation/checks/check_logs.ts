@@ -26,6 +26,8 @@ async function checkLog(
   const reader = new PartitionReader(context, session, { ...place, position: 0 });
   const log: ReadRecord[] = [];
   while (context.world.findings.first === null) {
+    // After "out of range" the reader has jumped ahead, and its bounds are still those from before.
+    reader.answered = false;
     const records = await fetchOnce(session, [reader], { maxWaitMs: 0, maxBytes: 1_000_000 });
     log.push(...records);
     if (records.length > 0) continue;
