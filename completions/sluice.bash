@@ -86,7 +86,7 @@ _sluice() {
     2:transaction) words="list describe abort --help" ;;
     2:acl) words="list add remove --help" ;;
     2:quota) words="list add remove --help" ;;
-    2:cluster) words="status quorum reassign disks elect drain remove recover balance --help" ;;
+    2:cluster) words="status quorum reassign disks elect drain remove recover handover balance --help" ;;
     2:log) words="dump verify --help" ;;
     2:stream) words="run test deploy list logs pause resume remove --help" ;;
     2:context) words="list set use remove --help" ;;
@@ -953,6 +953,16 @@ __sluice_words() {
         --set) : ;;
         *) case $cur in
           -*) words="--lost --from --cluster --node-id --config --set -h --help" ;;
+          *) compopt +o default -o dirnames 2>/dev/null ;;
+        esac ;;
+      esac ;;
+    "cluster handover")
+      case $prev in
+        --from) : ;;
+        --config) : ;;
+        --set) : ;;
+        *) case $cur in
+          -*) words="--from --config --set -h --help" ;;
           *) compopt +o default -o dirnames 2>/dev/null ;;
         esac ;;
       esac ;;

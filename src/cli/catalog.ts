@@ -140,6 +140,11 @@ export const catalog: Group = {
         () => import("./cluster/recover.ts"),
       ),
       command(
+        "handover",
+        "Prepare a stopped node with remote storage for Apache Kafka",
+        () => import("./cluster/handover.ts"),
+      ),
+      command(
         "balance",
         "Balance replicas and leaders over the brokers",
         () => import("./cluster/balance.ts"),

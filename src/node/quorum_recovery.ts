@@ -4,18 +4,17 @@
  * a new epoch, and a voter set with only this controller.
  */
 
-import { BrokerConfig } from "../config/broker_config.ts";
 import { UsageError } from "../core/errors.ts";
 import { type LeaderEpoch, NO_NODE, type Offset } from "../core/ids.ts";
 import type { Logger } from "../core/logger.ts";
-import type { Platform } from "../platform/platform.ts";
 import { SUPPORTED_KRAFT_VERSIONS, type Voter } from "../raft/types.ts";
 import { keyOf, majorityOf, sameReplica } from "../raft/voters.ts";
 import { BatchBuilder } from "../records/batch_builder.ts";
 import { encodeControlRecord } from "../quorum/control_records.ts";
 import { type MetaProperties, readMetaProperties } from "../quorum/meta_properties.ts";
-import { METADATA_LOG, MetadataLog } from "../quorum/metadata_log.ts";
+import { METADATA_LOG } from "../quorum/metadata_log.ts";
 import { QuorumStateFile } from "../quorum/quorum_state_file.ts";
+import { type Machine, withMetadataLog } from "./stopped_metadata.ts";
 
 /** The state of a controller on one disk. */
 export interface Remains {
@@ -31,15 +30,13 @@ export interface Remains {
   readonly endEpoch: LeaderEpoch;
 }
 
-type Machine = Pick<Platform, "disk" | "clock" | "timers" | "random">;
-
 /** Reads the quorum state of a stopped controller. Throws {@link UsageError} when it is none, or knows no voters. */
 export async function readRemains(machine: Machine, directory: string, logger: Logger): Promise<Remains> {
   const meta = readMetaProperties(machine, directory);
   if (meta === null || !machine.disk.exists(`${directory}/${METADATA_LOG}`)) {
     throw new UsageError(`"${directory}" has no metadata log: wanted the data directory of a controller`);
   }
-  return await withLog(machine, { directory, logger }, async (log) => {
+  return await withMetadataLog(machine, { directory, logger }, async (log) => {
     const { voterSets, logEndOffset, epochStarts, logStartEpoch } = await log.summarize(
       log.loadNewestSnapshot(),
     );
@@ -73,7 +70,7 @@ export function isMajorityLost({ isVoter, others }: Remains, lost: readonly numb
 export async function voteAlone(machine: Machine, directory: string, logger: Logger): Promise<void> {
   const { own, meta, endEpoch } = await readRemains(machine, directory, logger);
   const voter = { ...own, directoryId: meta.directoryId };
-  await withLog(machine, { directory, logger }, async (log) => {
+  await withMetadataLog(machine, { directory, logger }, async (log) => {
     const stateFile = new QuorumStateFile(machine.disk, log.directory);
     const epoch = Math.max(stateFile.read().leaderEpoch, endEpoch) + 1 as LeaderEpoch;
     await stateFile.write({ leaderId: NO_NODE, leaderEpoch: epoch, votedKey: null });
@@ -91,21 +88,4 @@ export async function voteAlone(machine: Machine, directory: string, logger: Log
       throw new UsageError(`"${directory}" cannot be written: its disk is full, or has failed`);
     }
   });
-}
-
-async function withLog<T>(
-  machine: Machine,
-  { directory, logger }: { readonly directory: string; readonly logger: Logger },
-  task: (log: MetadataLog) => Promise<T>,
-): Promise<T> {
-  const log = await MetadataLog.open(machine, {
-    dataDirectory: directory,
-    config: BrokerConfig.of({}),
-    logger,
-  });
-  try {
-    return await task(log);
-  } finally {
-    await log.close();
-  }
 }

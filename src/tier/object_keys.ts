@@ -23,7 +23,7 @@ export interface TieredPartition {
 }
 
 /** The folder of a topic. */
-function topicFolder({ topic, topicId }: Omit<TieredPartition, "index">): string {
+export function topicFolder({ topic, topicId }: Omit<TieredPartition, "index">): string {
   return `${topic}-${topicId}`;
 }
 

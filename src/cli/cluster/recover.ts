@@ -3,7 +3,6 @@
 import { UsageError } from "../../core/errors.ts";
 import { silentLogger } from "../../core/logger.ts";
 import { formatAddress } from "../../platform/address.ts";
-import { DiskError } from "../../platform/disk.ts";
 import { isMajorityLost, readRemains, type Remains, voteAlone } from "../../node/quorum_recovery.ts";
 import { defineCommand, type ValuesOf } from "../command.ts";
 import { type CliContext, ExitCode, print } from "../context.ts";
@@ -11,6 +10,7 @@ import { CommandError } from "../exit.ts";
 import { argument, integer, message, option, optional, string, valueOf } from "../options.ts";
 import { shellWord } from "../shell_word.ts";
 import { storeFlags } from "../store_access.ts";
+import { whileStopped } from "./stopped_node.ts";
 
 function parseIds(text: string): readonly number[] {
   const words = text.split(",");
@@ -65,7 +65,7 @@ export const recoverCommand = defineCommand({
     if (directory === undefined) {
       throw new UsageError("wanted the data directory of a controller, or --from URL");
     }
-    return await showOrRecover({ directory, lost }, context);
+    return await whileStopped(context, [directory], () => showOrRecover({ directory, lost }, context));
   },
 });
 
@@ -74,49 +74,34 @@ async function showOrRecover(
   context: CliContext,
 ): Promise<number> {
   const { platform } = context;
-  const lock = lockOf(context, directory);
-  try {
-    const remains = await readRemains(platform, directory, silentLogger);
-    const { meta, isVoter, others, endOffset, endEpoch } = remains;
-    const ids = others.map(({ id }) => id).join();
+  const remains = await readRemains(platform, directory, silentLogger);
+  const { meta, isVoter, others, endOffset, endEpoch } = remains;
+  const ids = others.map(({ id }) => id).join();
+  await print(
+    context,
+    `Controller ${meta.nodeId} of cluster ${meta.clusterId} knows the metadata up to offset ${endOffset} of epoch ` +
+      `${endEpoch}.\nThe ${isVoter ? "other voters" : "voters"} are ${ids || "none"}.\n`,
+  );
+  if (isVoter && others.length === 0) {
+    throw new CommandError(`controller ${meta.nodeId} votes alone already: start it`);
+  }
+  if (lost === undefined) {
     await print(
       context,
-      `Controller ${meta.nodeId} of cluster ${meta.clusterId} knows the metadata up to offset ${endOffset} of epoch ` +
-        `${endEpoch}.\nThe ${isVoter ? "other voters" : "voters"} are ${ids || "none"}.\n`,
-    );
-    if (isVoter && others.length === 0) {
-      throw new CommandError(`controller ${meta.nodeId} votes alone already: start it`);
-    }
-    if (lost === undefined) {
-      await print(
-        context,
-        `Run this for every controller that is left, and go on with the one that has the latest epoch, then offset.\n` +
-          `What only the lost ones knew is lost: topics, configs and leaders that changed last. To let it decide alone:\n` +
-          `  sluice cluster recover ${shellWord(directory)} --lost ${ids}\n`,
-      );
-      return ExitCode.DONE;
-    }
-    await checkLost(context, remains, lost);
-    await voteAlone(platform, directory, silentLogger);
-    await print(
-      context,
-      `Controller ${meta.nodeId} decides alone from now on. Start it first, then the others that are left.\n` +
-        `Never start ${lost.join()} again with the old data.\n`,
+      `Run this for every controller that is left, and go on with the one that has the latest epoch, then offset.\n` +
+        `What only the lost ones knew is lost: topics, configs and leaders that changed last. To let it decide alone:\n` +
+        `  sluice cluster recover ${shellWord(directory)} --lost ${ids}\n`,
     );
     return ExitCode.DONE;
-  } finally {
-    lock.release();
   }
-}
-
-function lockOf({ platform: { disk } }: CliContext, directory: string) {
-  if (!disk.exists(directory)) throw new UsageError(`"${directory}" is not there; wanted a data directory`);
-  try {
-    return disk.lockDirectory(directory);
-  } catch (error) {
-    if (!(error instanceof DiskError) || error.code !== "locked") throw error;
-    throw new CommandError(`a node is using ${directory}: stop it first`);
-  }
+  await checkLost(context, remains, lost);
+  await voteAlone(platform, directory, silentLogger);
+  await print(
+    context,
+    `Controller ${meta.nodeId} decides alone from now on. Start it first, then the others that are left.\n` +
+      `Never start ${lost.join()} again with the old data.\n`,
+  );
+  return ExitCode.DONE;
 }
 
 /** The lost controllers must be named, must be enough to stop the cluster, and must not answer. */

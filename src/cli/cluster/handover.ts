@@ -1,0 +1,41 @@
+/** `sluice cluster handover`. */
+
+import { handOver } from "../../node/handover/hand_over.ts";
+import { defineCommand } from "../command.ts";
+import { ExitCode, print } from "../context.ts";
+import { message, option, someArguments, string } from "../options.ts";
+import { openStoreAt, storeFlags } from "../store_access.ts";
+import { whileStopped } from "./stopped_node.ts";
+
+export const handoverCommand = defineCommand({
+  options: {
+    directories: someArguments(
+      string({ metavar: "DIR" }),
+      message`wanted the data directories of a stopped node`,
+    ),
+    from: option("--from", string({ metavar: "URL" }), {
+      description:
+        message`The remote storage of the node: s3://BUCKET/PREFIX or file:///FOLDER, as in remote.storage.url.`,
+    }),
+  },
+  section: { title: "Remote storage", options: storeFlags },
+  description:
+    message`Prepares the data directories of a single, stopped node for Apache Kafka with Aiven's plugin for tiered storage. It lists the segments of the remote storage in the topic __remote_log_metadata, and lets each log begin with its first stored record. Without that Kafka finds only the records on the disk. Nothing is removed, and Sluice can still start; then run it again before Kafka starts. A node without remote storage does not need it.`,
+  examples: [
+    ["sluice cluster handover /var/lib/kafka --from s3://archive/kafka", "Before Kafka takes the node back"],
+  ],
+  async run(options, context) {
+    const directories = [...new Set(options.directories)];
+    const store = await openStoreAt(options.from, options, context);
+    const partitions = await whileStopped(
+      context,
+      directories,
+      () => handOver({ directories, store }, context.platform),
+    );
+    const lines = partitions.map(({ topic, index, startOffset, endOffset }) =>
+      `${topic}-${index}: offsets ${startOffset} to ${endOffset - 1} are in the store\n`
+    );
+    await print(context, `${lines.join("")}Kafka can start now. If Sluice starts first, run this again.\n`);
+    return ExitCode.DONE;
+  },
+});

@@ -1,0 +1,214 @@
+/**
+ * Prepares the directories of a stopped node for Apache Kafka, so that it finds the records in remote storage. Kafka
+ * needs two things that Sluice does not keep: the catalogue of segments, and checkpoints that reach back to the first
+ * stored record. Nothing is removed, and everything is checked before anything is written.
+ */
+
+import { BrokerConfig } from "../../config/broker_config.ts";
+import { UsageError } from "../../core/errors.ts";
+import { silentLogger } from "../../core/logger.ts";
+import { readOffsetCheckpoint, writeOffsetCheckpoint } from "../../log/checkpoint_file.ts";
+import {
+  CLEAN_SHUTDOWN_MARKER,
+  LEADER_EPOCH_CHECKPOINT,
+  LOG_START_OFFSET_CHECKPOINT,
+  partitionDirectoryName,
+} from "../../log/file_names.ts";
+import { LeaderEpochCache } from "../../log/leader_epoch_cache.ts";
+import { LogManager } from "../../log/log_manager.ts";
+import type { PartitionLog } from "../../log/partition_log.ts";
+import { readSlice } from "../../log/read/read_slice.ts";
+import { type MetadataImage, topicConfigs, type TopicImage } from "../../metadata/image.ts";
+import { type Disk, DiskError } from "../../platform/disk.ts";
+import type { Platform } from "../../platform/platform.ts";
+import { batches } from "../../records/batch.ts";
+import { BatchBuilder } from "../../records/batch_builder.ts";
+import { recordsOf } from "../../records/record.ts";
+import { CLUSTERS } from "../../tier/marked_store.ts";
+import { topicFolder } from "../../tier/object_keys.ts";
+import { hasObject, type ObjectStore } from "../../tier/object_store.ts";
+import { gapsIn, readStoredTopic, type StoredPartition } from "../../tier/stored_partition.ts";
+import { logManagerOptions, LogReports } from "../log_options.ts";
+import { readStoppedImage } from "../stopped_metadata.ts";
+import { CATALOGUE_TOPIC, cataloguePartitionOf, SegmentCatalogue } from "./segment_catalogue.ts";
+
+/** A stopped node. */
+export interface Handover {
+  /** All its directories, which the caller has locked. */
+  readonly directories: readonly string[];
+  readonly store: ObjectStore;
+}
+
+/** A partition with stored segments, and its log. */
+interface Place {
+  readonly stored: StoredPartition;
+  readonly log: PartitionLog;
+  /** The log directory that holds the log. */
+  readonly directory: string;
+}
+
+/** A batch of so many records of the catalogue stays far below `max.message.bytes`. */
+const RECORDS_PER_BATCH = 100;
+
+/**
+ * Resolves with the partitions that have stored segments. It may be repeated. Throws {@link UsageError} when the node
+ * cannot be handed over, `StoreError`, `DiskError` and `DecodeError`.
+ */
+export async function handOver(node: Handover, platform: Platform): Promise<StoredPartition[]> {
+  const image = await readStoppedImage(platform, node.directories);
+  const catalogueTopic = await checkCluster(image, node.store);
+  const partitions = await readStore(image, node.store);
+  const logs = await openLogs(node.directories, platform);
+  let places: Place[];
+  try {
+    places = partitions.filter(({ inForce }) => inForce.length > 0).map((stored) => placeOf(stored, logs));
+    await updateCatalogue(catalogueTopic, partitions, logs);
+  } finally {
+    await logs.close({ brokerEpoch: logs.previousBrokerEpoch });
+  }
+  for (const { offline } of logs.logs()) if (offline !== null) throw offline;
+  // After the logs are closed, which writes these files as Sluice needs them.
+  await extendCheckpoints(places, platform.disk);
+  return places.map(({ stored }) => stored);
+}
+
+/** Resolves with the topic of the catalogue. */
+async function checkCluster(image: MetadataImage, store: ObjectStore): Promise<TopicImage> {
+  if (image.brokers.size > 1) {
+    throw new UsageError(
+      `the cluster has brokers ${[...image.brokers.keys()].join(", ")}; wanted a single node. ` +
+        `"sluice cluster remove" takes the others out`,
+    );
+  }
+  if (!await hasObject(store, CLUSTERS + image.clusterId)) {
+    throw new UsageError(
+      `the store has no mark of cluster ${image.clusterId}; wanted its remote.storage.url`,
+    );
+  }
+  const topic = image.topics.byName.get(CATALOGUE_TOPIC);
+  if (topic !== undefined) return topic;
+  throw new UsageError(
+    `there is no topic ${CATALOGUE_TOPIC}, where Kafka lists stored segments. Start the node, run\n` +
+      `  sluice topic create ${CATALOGUE_TOPIC} --partitions 50 -c retention.ms=-1\nand stop it again`,
+  );
+}
+
+async function readStore(image: MetadataImage, store: ObjectStore): Promise<StoredPartition[]> {
+  const partitions: StoredPartition[] = [];
+  for (const { name, id } of image.topics.byName.values()) {
+    if (topicConfigs(image, name).get("remote.storage.enable")?.trim().toLowerCase() !== "true") continue;
+    for (const stored of await readStoredTopic(store, topicFolder({ topic: name, topicId: id }))) {
+      // Such a segment would be taken for deleted.
+      const [fault] = stored.faults;
+      if (fault !== undefined) throw new UsageError(`${fault.join(": ")}; wanted segments that can be read`);
+      partitions.push(stored);
+    }
+  }
+  return partitions;
+}
+
+/** Only a clean stop leaves logs that need no recovery. A directory with nothing but metadata has no such marker. */
+function openLogs(directories: readonly string[], platform: Platform): Promise<LogManager> {
+  const clean = directories.filter((path) => platform.disk.exists(`${path}/${CLEAN_SHUTDOWN_MARKER}`));
+  if (clean.length === 0) {
+    throw new UsageError("the node has not stopped cleanly: start it, and stop it again");
+  }
+  const config = BrokerConfig.of({});
+  const places = { logs: clean, missing: new Map() };
+  return LogManager.open(logManagerOptions({ platform, config }, places, new LogReports(silentLogger)));
+}
+
+function logOf(logs: LogManager, topic: string, index: number): PartitionLog {
+  const log = logs.get(topic, index);
+  if (log !== undefined) return log;
+  throw new UsageError(
+    `${
+      partitionDirectoryName(topic, index)
+    } is in none of these directories; wanted all of log.dirs, after a clean stop`,
+  );
+}
+
+/** Kafka's consumers could not pass a gap. */
+function placeOf(stored: StoredPartition, logs: LogManager): Place {
+  const log = logOf(logs, stored.topic, stored.index);
+  const gap = [...gapsIn(stored), { from: stored.endOffset, to: log.logStartOffset }].find(({ from, to }) =>
+    from < to
+  );
+  if (gap === undefined) return { stored, log, directory: logs.directoryOf(log) };
+  throw new UsageError(
+    `offsets ${gap.from} to ${gap.to - 1} of ${log.name} are neither in the store nor on the disk. ` +
+      `"sluice log verify" shows what is wrong, and "sluice topic trim" gives up the records before ${gap.to}`,
+  );
+}
+
+async function updateCatalogue(
+  { name, partitions: { length: count } }: TopicImage,
+  partitions: readonly StoredPartition[],
+  logs: LogManager,
+): Promise<void> {
+  const shares = [...Map.groupBy(partitions, (stored) => cataloguePartitionOf(stored, count))]
+    .map(([index, share]) => ({ log: logOf(logs, name, index), share }));
+  for (const { log, share } of shares) {
+    const catalogue = await readCatalogue(log);
+    append(log, share.flatMap((stored) => catalogue.changesFor(stored)));
+  }
+}
+
+async function readCatalogue(log: PartitionLog): Promise<SegmentCatalogue> {
+  const catalogue = new SegmentCatalogue();
+  for (let offset = log.logStartOffset; offset < log.logEndOffset;) {
+    const bytes = await readSlice(log, offset, log.logEndOffset);
+    if (bytes.length === 0) break;
+    for (const batch of batches(bytes)) {
+      for (const { value } of recordsOf(batch)) if (value !== null) catalogue.replay(value);
+      offset = batch.nextOffset;
+    }
+  }
+  return catalogue;
+}
+
+function append(log: PartitionLog, values: readonly Uint8Array[]): void {
+  const timestamp = log.context.clock.wallMs();
+  const leaderEpoch = Math.max(0, log.epochs.latestEpoch);
+  for (let at = 0; at < values.length; at += RECORDS_PER_BATCH) {
+    const batch = new BatchBuilder();
+    for (const value of values.slice(at, at + RECORDS_PER_BATCH)) {
+      batch.append({ timestamp, key: null, value });
+    }
+    const result = log.append(batch.build(), { leaderEpoch, origin: "coordinator" });
+    if (result.error !== null) {
+      throw new DiskError("io", log.directory, `append to ${log.name}: ${result.message}`);
+    }
+  }
+  log.highWatermark = log.logEndOffset;
+}
+
+/** For Kafka a log begins with its first stored record, and it finds a segment by the leader epoch of an offset. */
+async function extendCheckpoints(places: readonly Place[], disk: Disk): Promise<void> {
+  const longer = places.filter(({ stored, log }) => stored.startOffset < log.logStartOffset);
+  for (const place of longer) {
+    await disk.writeFileAtomic(
+      `${place.log.directory}/${LEADER_EPOCH_CHECKPOINT}`,
+      allEpochs(place).encode(),
+    );
+  }
+  for (const [directory, inside] of Map.groupBy(longer, ({ directory }) => directory)) {
+    const path = `${directory}/${LOG_START_OFFSET_CHECKPOINT}`;
+    const starts = readOffsetCheckpoint(disk, path);
+    for (const { log, stored } of inside) starts.set(log.name, stored.startOffset);
+    await writeOffsetCheckpoint(disk, path, starts);
+  }
+}
+
+/** The epochs of the stored records, then those of the log. */
+function allEpochs({ stored, log }: Place): LeaderEpochCache {
+  const epochs = new LeaderEpochCache();
+  for (const { segment, to } of stored.inForce) {
+    for (const { epoch, startOffset } of segment.epochs) {
+      if (startOffset < Math.min(to, log.logStartOffset)) epochs.assign(epoch, startOffset);
+    }
+  }
+  for (const { epoch, startOffset } of log.epochs.entries) epochs.assign(epoch, startOffset);
+  epochs.truncateFromStart(stored.startOffset);
+  return epochs;
+}
