@@ -5,10 +5,11 @@ import { runProgram } from "./checks/check.ts";
 /** How long the whole trial may take, in milliseconds. */
 const LIMIT_MS = 60_000;
 
-/** What does not work, in one line; null when everything does. */
-export async function tryExecutable(path: string): Promise<string | null> {
+/** What does not work, in one line; null when everything does. `env` adds to the variables of the broker. */
+export async function tryExecutable(path: string, env: Record<string, string> = {}): Promise<string | null> {
   const broker = new Deno.Command(path, {
     args: ["broker", "--ephemeral", "--listen", "127.0.0.1:0", "--http", "off"],
+    env,
     stdin: "null",
     stdout: "piped",
     stderr: "null",
