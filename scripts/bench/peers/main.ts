@@ -14,6 +14,7 @@ import { natsPeer } from "./nats_peer.ts";
 import { hasOther, type OtherClient } from "./other_clients.ts";
 import type { Peer } from "./peer.ts";
 import { ratioPlots, sweepPlots } from "./plots.ts";
+import { watchStolenShare } from "./process.ts";
 import { markdown, printed, sorted } from "./report.ts";
 import { type BenchResult, type Conditions, withWorkload } from "./results.ts";
 import { PairRunner } from "./runner.ts";
@@ -174,9 +175,16 @@ class Session {
       const points = await runSweep(this.#runner, [ours, theirs]);
       this.#result = { ...this.#result, sweep: { points, conditions } };
     } else {
+      const stolenShare = watchStolenShare();
       const found = await this.#runner.run(workload, [ours, theirs], { pairs, endMs });
       const { name, title } = workload;
-      const result = { name, title, against: theirs.name, ...found, conditions };
+      const result = {
+        name,
+        title,
+        against: theirs.name,
+        ...found,
+        conditions: { ...conditions, stolenShare: stolenShare() },
+      };
       // A failure does not take the place of what was measured before.
       const earlier = this.#result.workloads.find((one) => one.name === name);
       if (found.pairs.length > 0 || earlier === undefined) this.#result = withWorkload(this.#result, result);

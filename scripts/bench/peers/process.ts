@@ -108,6 +108,13 @@ function stolenSeconds(): number {
   return Number(all[8] ?? 0) / TICKS_PER_SECOND;
 }
 
+/** Returns a function that tells what part of the processors' time the host has taken since this call. */
+export function watchStolenShare(): () => number {
+  const [startMs, before] = [performance.now(), stolenSeconds()];
+  return () =>
+    (stolenSeconds() - before) / ((performance.now() - startMs) / 1000 * navigator.hardwareConcurrency);
+}
+
 /**
  * Makes a run anew when the machine's host disturbed it: a processor that is taken away for some milliseconds is the
  * tail of any broker. Returns what the least disturbed run found, whatever that was.
@@ -115,10 +122,9 @@ function stolenSeconds(): number {
 export async function undisturbed<T>(run: () => Promise<T>): Promise<T> {
   let best: { readonly result: T; readonly share: number } | null = null;
   for (let tries = 0; tries < MOST_TRIES && (best === null || best.share > STOLEN_SHARE); tries++) {
-    const [startMs, before] = [performance.now(), stolenSeconds()];
+    const stolenShare = watchStolenShare();
     const result = await run();
-    const seconds = (performance.now() - startMs) / 1000 * navigator.hardwareConcurrency;
-    const share = (stolenSeconds() - before) / seconds;
+    const share = stolenShare();
     if (best === null || share < best.share) best = { result, share };
   }
   return best!.result;

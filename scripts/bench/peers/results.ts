@@ -17,6 +17,8 @@ export interface Conditions {
   readonly versions: readonly string[];
   /** Load averages of the machine before it. */
   readonly load: string;
+  /** What part of the processors' time the host of a virtual machine took meanwhile. */
+  readonly stolenShare?: number;
   /** What multiplied how much is sent. */
   readonly scale: number;
 }
