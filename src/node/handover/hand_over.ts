@@ -121,19 +121,15 @@ function openLogs(directories: readonly string[], platform: Platform): Promise<L
 function logOf(logs: LogManager, topic: string, index: number): PartitionLog {
   const log = logs.get(topic, index);
   if (log !== undefined) return log;
-  throw new UsageError(
-    `${
-      partitionDirectoryName(topic, index)
-    } is in none of these directories; wanted all of log.dirs, after a clean stop`,
-  );
+  const name = partitionDirectoryName(topic, index);
+  throw new UsageError(`${name} is in none of these directories; wanted all of log.dirs, after a clean stop`);
 }
 
 /** Kafka's consumers could not pass a gap. */
 function placeOf(stored: StoredPartition, logs: LogManager): Place {
   const log = logOf(logs, stored.topic, stored.index);
-  const gap = [...gapsIn(stored), { from: stored.endOffset, to: log.logStartOffset }].find(({ from, to }) =>
-    from < to
-  );
+  const beforeLog = { from: stored.endOffset, to: log.logStartOffset };
+  const gap = [...gapsIn(stored), beforeLog].find(({ from, to }) => from < to);
   if (gap === undefined) return { stored, log, directory: logs.directoryOf(log) };
   throw new UsageError(
     `offsets ${gap.from} to ${gap.to - 1} of ${log.name} are neither in the store nor on the disk. ` +
