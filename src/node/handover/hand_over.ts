@@ -4,9 +4,7 @@
  * stored record. Nothing is removed, and everything is checked before anything is written.
  */
 
-import { BrokerConfig } from "../../config/broker_config.ts";
 import { UsageError } from "../../core/errors.ts";
-import { silentLogger } from "../../core/logger.ts";
 import { readOffsetCheckpoint, writeOffsetCheckpoint } from "../../log/checkpoint_file.ts";
 import {
   CLEAN_SHUTDOWN_MARKER,
@@ -15,11 +13,11 @@ import {
   partitionDirectoryName,
 } from "../../log/file_names.ts";
 import { LeaderEpochCache } from "../../log/leader_epoch_cache.ts";
-import { LogManager } from "../../log/log_manager.ts";
+import type { LogManager } from "../../log/log_manager.ts";
 import type { PartitionLog } from "../../log/partition_log.ts";
 import { readSlice } from "../../log/read/read_slice.ts";
 import { type MetadataImage, topicConfigs, type TopicImage } from "../../metadata/image.ts";
-import { type Disk, DiskError } from "../../platform/disk.ts";
+import type { Disk } from "../../platform/disk.ts";
 import type { Platform } from "../../platform/platform.ts";
 import { batches } from "../../records/batch.ts";
 import { BatchBuilder } from "../../records/batch_builder.ts";
@@ -28,7 +26,7 @@ import { CLUSTERS } from "../../tier/marked_store.ts";
 import { topicFolder } from "../../tier/object_keys.ts";
 import { hasObject, type ObjectStore } from "../../tier/object_store.ts";
 import { gapsIn, readStoredTopic, type StoredPartition } from "../../tier/stored_partition.ts";
-import { logManagerOptions, LogReports } from "../log_options.ts";
+import { commitAppend, openStoppedLogs } from "../stopped_logs.ts";
 import { readStoppedImage } from "../stopped_metadata.ts";
 import { CATALOGUE_TOPIC, cataloguePartitionOf, SegmentCatalogue } from "./segment_catalogue.ts";
 
@@ -113,9 +111,7 @@ function openLogs(directories: readonly string[], platform: Platform): Promise<L
   if (clean.length === 0) {
     throw new UsageError("the node has not stopped cleanly: start it, and stop it again");
   }
-  const config = BrokerConfig.of({});
-  const places = { logs: clean, missing: new Map() };
-  return LogManager.open(logManagerOptions({ platform, config }, places, new LogReports(silentLogger)));
+  return openStoppedLogs(platform, clean);
 }
 
 function logOf(logs: LogManager, topic: string, index: number): PartitionLog {
@@ -171,12 +167,8 @@ function append(log: PartitionLog, values: readonly Uint8Array[]): void {
     for (const value of values.slice(at, at + RECORDS_PER_BATCH)) {
       batch.append({ timestamp, key: null, value });
     }
-    const result = log.append(batch.build(), { leaderEpoch, origin: "coordinator" });
-    if (result.error !== null) {
-      throw new DiskError("io", log.directory, `append to ${log.name}: ${result.message}`);
-    }
+    commitAppend(log, log.append(batch.build(), { leaderEpoch, origin: "coordinator" }));
   }
-  log.highWatermark = log.logEndOffset;
 }
 
 /** For Kafka a log begins with its first stored record, and it finds a segment by the leader epoch of an offset. */

@@ -7,12 +7,8 @@
 import { logConfigOf } from "../../broker/log_configs.ts";
 import { BrokerConfig } from "../../config/broker_config.ts";
 import { type LeaderEpoch, NO_NODE, type NodeId, type Uuid } from "../../core/ids.ts";
-import { silentLogger } from "../../core/logger.ts";
 import { uuidFromRandom } from "../../core/uuid.ts";
-import type { AppendResult } from "../../log/append_result.ts";
-import { LogManager } from "../../log/log_manager.ts";
 import type { PartitionLog } from "../../log/partition_log.ts";
-import { DiskError } from "../../platform/disk.ts";
 import type { Platform } from "../../platform/platform.ts";
 import { encodeControlRecord } from "../../quorum/control_records.ts";
 import { encodeMetaProperties, META_PROPERTIES } from "../../quorum/meta_properties.ts";
@@ -22,7 +18,7 @@ import { snapshotName } from "../../quorum/snapshot_files.ts";
 import { encodeSnapshot } from "../../quorum/snapshot_image.ts";
 import { SCHEMAS_TOPIC } from "../../registry/topic.ts";
 import { SUPPORTED_KRAFT_VERSIONS } from "../../raft/types.ts";
-import { logManagerOptions, LogReports } from "../log_options.ts";
+import { commitAppend, openStoppedLogs } from "../stopped_logs.ts";
 import { rebuildPositions, type RebuiltPositions } from "./group_positions.ts";
 import { type NewHome, recordsAt } from "./new_home.ts";
 import type { StoredCluster } from "./stored_cluster.ts";
@@ -54,12 +50,8 @@ async function writeLogs(
   platform: Platform,
   directory: string,
 ): Promise<RebuiltPositions[]> {
-  const config = BrokerConfig.of({});
-  const places = { logs: [directory], missing: new Map() };
-  const logs = await LogManager.open(
-    logManagerOptions({ platform, config }, places, new LogReports(silentLogger)),
-  );
-  const settings = { ...logConfigOf(config.topic()), fileDeleteDelayMs: 0 };
+  const logs = await openStoppedLogs(platform, [directory]);
+  const settings = { ...logConfigOf(BrokerConfig.of({}).topic()), fileDeleteDelayMs: 0 };
   const logOf: LogOf = (topic, index, topicId) =>
     logs.getOrCreate(topic, index, { topicId, config: settings });
   try {
@@ -82,7 +74,7 @@ function writeSchemas({ image, schemas }: StoredCluster, logOf: LogOf): void {
   const topic = image.topics.byName.get(SCHEMAS_TOPIC);
   if (topic === undefined || schemas === null || schemas.length === 0) return;
   const log = logOf(topic.name, 0, topic.id);
-  check(log, log.appendAsFollower(schemas));
+  commitAppend(log, log.appendAsFollower(schemas));
 }
 
 function writePositions(
@@ -98,17 +90,10 @@ function writePositions(
     const { leaderEpoch } = topic.partitions[index]!;
     const log = logOf(topic.name, index, topic.id);
     for (const batch of rebuilt.batches) {
-      check(log, log.append(batch, { leaderEpoch, origin: "coordinator" }));
+      commitAppend(log, log.append(batch, { leaderEpoch, origin: "coordinator" }));
     }
     return rebuilt;
   });
-}
-
-function check(log: PartitionLog, result: AppendResult): void {
-  if (result.error !== null) {
-    throw new DiskError("io", log.directory, `append to ${log.name}: ${result.message}`);
-  }
-  log.highWatermark = log.logEndOffset;
 }
 
 /** The node is the only voter. Where it listens it writes down itself once it leads. */
