@@ -13,6 +13,7 @@ const OFFSET_COMMIT_EXPIRING_VERSION = 1;
 export function groupMetadataRecord(
   group: ClassicGroup,
   assignments: ReadonlyMap<string, Uint8Array>,
+  leader = group.leaderId,
 ): GroupRecord {
   const members = [];
   for (const member of group.members.values()) {
@@ -34,7 +35,7 @@ export function groupMetadataRecord(
       protocolType: group.protocolType ?? "",
       generation: group.generationId,
       protocol: group.protocolName,
-      leader: group.leaderId,
+      leader,
       currentStateTimestamp: group.stateTimestampMs,
       members,
     },

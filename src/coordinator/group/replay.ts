@@ -90,8 +90,12 @@ export function finishLoading(shard: GroupShardState): void {
   }
   for (const group of shard.groups.values()) {
     for (const member of group.members.values()) shard.armSession(member);
+    const isAssigned = group.members.size === 0 || group.leaderId !== null;
+    group.leaderId ??= group.members.keys().next().value ?? null;
     if (group.members.size > shard.config.maxSize) {
       prepareRebalance(shard, group, "the group was loaded with more members than group.max.size");
+    } else if (!isAssigned) {
+      prepareRebalance(shard, group, "the group was loaded with assignments that no leader has made");
     }
   }
   shard.armIn(shard.retention, shard.config.offsetsRetentionCheckIntervalMs);
@@ -120,7 +124,7 @@ function groupOf(groupId: string, value: GroupMetadataValue): ClassicGroup {
     });
     group.addMember(restored, value.protocolType);
   }
-  group.leaderId = value.leader !== null && group.members.has(value.leader) ? value.leader : group.leaderId;
+  if (value.leader === null || group.members.has(value.leader)) group.leaderId = value.leader;
   group.updateSubscribedTopics();
   return group;
 }

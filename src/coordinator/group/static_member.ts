@@ -4,6 +4,7 @@
  */
 
 import { assert } from "../../core/assert.ts";
+import { isSameList } from "../../core/lists.ts";
 import { ErrorCode } from "../../protocol/error_codes.ts";
 import type { JoinGroupResponse } from "../../protocol/messages/11_join_group.ts";
 import { appendErrorToResponse } from "../append_error.ts";
@@ -20,6 +21,7 @@ import {
 } from "./rebalance.ts";
 import { groupMetadataRecord } from "./records.ts";
 import type { GroupShardState } from "./shard_state.ts";
+import { subscribedTopicsOf } from "./subscription.ts";
 
 /** From this version on a response can say that the leader need not assign partitions (KIP-814). */
 const SKIP_ASSIGNMENT_FROM = 9;
@@ -39,11 +41,11 @@ export function replaceStaticMember(shard: GroupShardState, group: ClassicGroup,
   parkJoin(shard, group, replacement, waiting);
   switch (group.state) {
     case "Stable":
-      if (group.selectProtocol() === group.protocolName) {
-        persistReplacement(shard, group, change, leaderBefore);
-      } else {
+      if (group.selectProtocol() !== group.protocolName) {
         prepareRebalance(shard, group, `static member ${replacement.memberId} changed the protocol`);
-      }
+      } else if (hasOtherTopics(group, change)) {
+        prepareRebalance(shard, group, `static member ${replacement.memberId} changed its topics`);
+      } else persistReplacement(shard, group, change, leaderBefore);
       return;
     case "CompletingRebalance":
       // The leader may already be assigning to the old id, and the new one would get nothing.
@@ -56,6 +58,19 @@ export function replaceStaticMember(shard: GroupShardState, group: ClassicGroup,
     case "Dead":
       assert(false, "a group without members has no static member to replace");
   }
+}
+
+/**
+ * Whether the new member subscribes to other topics than the old one. Kafka does not compare them, so there an added
+ * topic is not read until the group rebalances for another reason (KAFKA-12759).
+ */
+function hasOtherTopics(group: ClassicGroup, { current, replacement }: Replacement): boolean {
+  if (!group.usesConsumerProtocol) return false;
+  const [before, after] = [current, replacement].map((member) =>
+    subscribedTopicsOf(group.metadataOf(member))
+  );
+  if (!before || !after) return false;
+  return !isSameList([...new Set(before)].sort(), [...new Set(after)].sort());
 }
 
 /** The new member takes the place of the old one; a client that still uses the old id is fenced. */

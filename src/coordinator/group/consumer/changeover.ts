@@ -11,8 +11,15 @@ import { prepareRebalance } from "../rebalance.ts";
 import { groupMetadataRecord, groupTombstone } from "../records.ts";
 import type { GroupShardState } from "../shard_state.ts";
 import type { GroupRecord } from "../types.ts";
-import { blankMember, ConsumerGroup, type ConsumerMember } from "./consumer_group.ts";
+import {
+  blankMember,
+  ConsumerGroup,
+  type ConsumerMember,
+  MemberState,
+  type Owned,
+} from "./consumer_group.ts";
 import { readAssignment, readSubscription, withIds, writeAssignment } from "./embedded.ts";
+import type { NamedPartitions } from "./reconcile.ts";
 import { type FoundGroup, type Refusal, refuse } from "./refusals.ts";
 import {
   currentRecord,
@@ -48,6 +55,7 @@ export function upgraded(shard: GroupShardState, classic: ClassicGroup): FoundGr
   }
   const group = new ConsumerGroup(groupId);
   group.epoch = group.assignmentEpoch = generationId;
+  const reports = new Map<string, NamedPartitions>();
   for (const member of members.values()) {
     const subscription = readSubscription(classic.metadataOf(member));
     const assignment = readAssignment(member.assignment);
@@ -66,18 +74,41 @@ export function upgraded(shard: GroupShardState, classic: ClassicGroup): FoundGr
       rebalanceTimeoutMs: member.rebalanceTimeoutMs,
       epoch: generationId,
       previousEpoch: generationId,
-      assigned: new Map(assigned.map(({ topicId, partitions }) => [
-        topicId,
-        new Map(partitions.map((partition) => [partition, generationId])),
-      ])),
+      assigned: ownedSince(generationId, assigned),
       classic: { sessionTimeoutMs: member.sessionTimeoutMs, protocols: member.protocols },
     });
     group.targets.set(
       member.memberId,
       new Map(assigned.map(({ topicId, partitions }) => [topicId, partitions])),
     );
+    reports.set(member.memberId, withIds(subscription.ownedPartitions ?? [], shard.topics));
   }
+  for (const [memberId, held] of reports) awaitRevocation(group, group.members.get(memberId)!, held);
   return { group, begins: [groupTombstone(groupId), ...groupRecords(group)] };
+}
+
+/**
+ * A cooperative member (KIP-429) reads the partitions that it had at its last join until it has revoked them, also when
+ * the leader has assigned them to nobody. They are free when the member joins again without them.
+ */
+function awaitRevocation(group: ConsumerGroup, member: ConsumerMember, held: NamedPartitions): void {
+  const unassigned = held.map(({ topicId, partitions }) => ({
+    topicId,
+    partitions: partitions.filter((partition) => group.ownerOf(topicId, partition) === undefined),
+  })).filter(({ partitions }) => partitions.length > 0);
+  if (unassigned.length === 0) return;
+  group.setMember({
+    ...member,
+    state: MemberState.UNREVOKED,
+    revoking: ownedSince(member.epoch, unassigned),
+  });
+}
+
+function ownedSince(epoch: number, named: NamedPartitions): Owned {
+  return new Map(named.map(({ topicId, partitions }) => [
+    topicId,
+    new Map(partitions.map((partition) => [partition, epoch])),
+  ]));
 }
 
 function groupRecords({ groupId, members, targets, epoch, metadataHash }: ConsumerGroup): GroupRecord[] {
@@ -110,7 +141,9 @@ export function downgrade(
   );
   // All classic members are in one record; those of a consumer group have their own.
   if (sum(Array.from(classic.members.values(), mostBytesOf)) > shard.config.maxRecordBytes) return false;
-  const records = [...groupTombstones(group), groupMetadataRecord(classic, assignments)];
+  // No leader has made these assignments, and they may leave out partitions. The record names none, so that a
+  // coordinator that loads it rebalances too.
+  const records = [...groupTombstones(group), groupMetadataRecord(classic, assignments, null)];
   shard.write(groupId, records, onSettled, () => {
     // The log has refused the records.
     if (shard.consumerGroups.has(groupId)) return;

@@ -50,13 +50,14 @@ export function writeAssignment(owned: Owned, topics: TopicsImage, metadata: Uin
   return writer.toBytes();
 }
 
-/** Partitions of topics by name, as the broker names them; topics that are gone are left out. */
+/** Partitions of topics by name, as the broker names them: each topic once, and none that is gone. */
 export function withIds(
   named: readonly { readonly topic: string; readonly partitions: readonly number[] }[],
   topics: TopicsImage,
 ): NamedPartitions {
-  return named.flatMap(({ topic, partitions }) => {
+  return [...Map.groupBy(named, ({ topic }) => topic)].flatMap(([topic, entries]) => {
     const found = topics.byName.get(topic);
+    const partitions = entries.flatMap(({ partitions }) => partitions);
     return found === undefined ? [] : [{ topicId: found.id, partitions }];
   });
 }

@@ -3,6 +3,7 @@
 import assert from "node:assert/strict";
 import type { DeletedGroup, ListedGroup } from "../../../../src/coordinator/group/types.ts";
 import { ErrorCode } from "../../../../src/protocol/error_codes.ts";
+import type { JoinGroupResponse } from "../../../../src/protocol/messages/11_join_group.ts";
 import { defaultGroupConfig } from "../../../harness/group_config.ts";
 import { ClassicMember, ConsumerWorld, GROUP, Member, topicsOf } from "./consumer_world.ts";
 
@@ -61,6 +62,48 @@ Deno.test("mixed group: its classic members stay when the log takes long to stor
   world.driver.appendAll();
   const beat = world.replies.get(world.speak(classic)) as { errorCode: number };
   assert.equal(beat.errorCode, ErrorCode.REBALANCE_IN_PROGRESS);
+});
+
+Deno.test("mixed group: a cooperative member keeps what it still has to revoke when the group changes over", () => {
+  const world = new ConsumerWorld(topicsOf(COUNTS));
+  const classic = new ClassicMember(["a"], true, COUNTS);
+  world.settle([classic]);
+  classic.subscribe([]);
+  classic.hear(world.replies.get(world.speak(classic))!);
+  // The generation is stable, and the answer to SyncGroup is on its way.
+  const synced = world.replies.get(world.speak(classic))!;
+  const one = new Member("one", ["a"]);
+  assert.equal(world.beat(one).errorCode, ErrorCode.NONE);
+  assert.deepEqual([classic.held.size, one.held.size], [4, 0]);
+  classic.hear(synced);
+  world.settle([classic, one]);
+  assert.deepEqual([classic.held.size, one.held.size], [0, 4]);
+});
+
+Deno.test("mixed group: the next coordinator rebalances a group that has just become classic again", () => {
+  const world = new ConsumerWorld(topicsOf(COUNTS));
+  const [one, classic] = [new Member("one", ["a"]), new ClassicMember(["a"], true, COUNTS, "second")];
+  world.settle([one, classic]);
+  world.ask(one.request({ memberEpoch: -1 }));
+  world.driver.restart();
+  world.settle([classic]);
+  assert.equal(classic.held.size, 4);
+});
+
+Deno.test("a classic group rebalances for a static member that comes back with other topics (KAFKA-12759)", () => {
+  const counts = { a: 2, b: 1, c: 1 };
+  const world = new ConsumerWorld(topicsOf(counts));
+  const generationWith = (topics: string[]) => {
+    const member = new ClassicMember(topics, false, counts, "first");
+    const joined = world.replies.get(world.speak(member)) as JoinGroupResponse;
+    member.hear(joined);
+    world.settle([member]);
+    return [joined.generationId, member.held.size];
+  };
+  world.settle([new ClassicMember(["a", "b"], false, counts, "first")]);
+  assert.deepEqual(generationWith(["b", "a"]), [1, 3]);
+  assert.deepEqual(generationWith(["a", "b", "c"]), [2, 4]);
+  assert.deepEqual(generationWith(["c"]), [3, 1]);
 });
 
 Deno.test("an empty classic group is not deleted while its first member of the consumer protocol joins", () => {
