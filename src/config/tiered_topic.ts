@@ -1,6 +1,14 @@
 /** What a topic's configs must fulfil together for remote storage (KIP-405, KIP-950), in Kafka's words. */
 
-import type { TopicConfig } from "./table.ts";
+import { type TopicConfig, topicTable } from "./table.ts";
+import { parseValue } from "./values.ts";
+
+/** Whether the settings of a topic turn remote storage on, also on a node that has none. */
+export function asksForTiering(settings: ReadonlyMap<string, string | null> | null): boolean {
+  const name = "remote.storage.enable";
+  const parsed = parseValue(name, topicTable[name], settings?.get(name) ?? "false");
+  return parsed.ok && parsed.value === true;
+}
 
 /** Why a topic cannot have these configs, or null. `before` is what it had; null for a new topic. */
 export function tieringProblem(topic: TopicConfig, before: TopicConfig | null): string | null {

@@ -5,7 +5,7 @@
 
 import type { BrokerConfig } from "../config/broker_config.ts";
 import { brokerTable, definitionIn } from "../config/table.ts";
-import { NO_REMOTE_STORAGE, tieringProblem } from "../config/tiered_topic.ts";
+import { asksForTiering, NO_REMOTE_STORAGE, tieringProblem } from "../config/tiered_topic.ts";
 import type { NodeId } from "../core/ids.ts";
 import { ELIGIBLE_LEADER_REPLICAS_VERSION } from "../metadata/features.ts";
 import {
@@ -52,9 +52,7 @@ export class ClusterView {
     settings: ReadonlyMap<string, string | null>,
     before: ReadonlyMap<string, string> | null,
   ): string | null {
-    const name = "remote.storage.enable";
-    const isOn = (value: string | null | undefined) => value?.trim().toLowerCase() === "true";
-    const isSetAnew = isOn(settings.get(name)) && !isOn(before?.get(name));
+    const isSetAnew = asksForTiering(settings) && !asksForTiering(before);
     if (this.#config.get("remote.storage.url") === null) return isSetAnew ? NO_REMOTE_STORAGE : null;
     const set = new Map(
       [...settings].flatMap(([key, value]) => value === null ? [] : [[key, value] as const]),

@@ -1,12 +1,10 @@
-/**
- * The framing of metadata records inside a record value (KIP-631): unsigned varint 1, the record's type and its
- * version as unsigned varints, then the body.
- */
+/** The types of metadata records (KIP-631), and in which version each is written. */
 
 import { assert } from "../core/assert.ts";
-import { ByteReader, ByteWriter } from "../core/bytes.ts";
+import { ByteReader } from "../core/bytes.ts";
 import { DecodeError } from "../core/errors.ts";
 import { codecOf } from "../protocol/codec.ts";
+import { encodeFramed, readFrame } from "../protocol/framed_record.ts";
 import type { Decoded, Encodable, Message } from "../protocol/schema.ts";
 import { inRange } from "../protocol/versions.ts";
 import { MetadataVersion } from "./features.ts";
@@ -60,14 +58,10 @@ export type MetadataRecordDraft = {
   [T in RecordTypeName]: { readonly type: T; readonly data: Encodable<Messages[T]> };
 }[RecordTypeName];
 
-const FRAME_VERSION = 1;
-
 const byApiKey = new Map<number, { readonly name: RecordTypeName; readonly message: Message }>();
 for (const [name, { apiKey, message }] of Object.entries(recordTypes)) {
   byApiKey.set(apiKey, { name: name as RecordTypeName, message });
 }
-
-const writer = new ByteWriter(512);
 
 /** The record's value bytes, in the version that clusters at `metadataVersion` understand. */
 export function encodeMetadataRecord(
@@ -76,24 +70,14 @@ export function encodeMetadataRecord(
 ): Uint8Array<ArrayBuffer> {
   const { apiKey, message } = recordTypes[record.type];
   const version = recordVersion(record, metadataVersion);
-  writer.reset();
-  writer.writeUvarint(FRAME_VERSION);
-  writer.writeUvarint(apiKey);
-  writer.writeUvarint(version);
-  codecOf(message as Message, version).encode(writer, record.data);
-  return writer.toBytes();
+  return encodeFramed({ message: message as Message, apiKey, version }, record.data);
 }
 
 /** Decodes a record value. Throws {@link DecodeError}: metadata records that cannot be read must not be skipped. */
 export function decodeMetadataRecord(value: Uint8Array | null): MetadataRecord {
   if (value === null) throw new DecodeError("read metadata record: its value is null");
   const reader = new ByteReader(value);
-  const frame = reader.readUvarint();
-  if (frame !== FRAME_VERSION) {
-    throw new DecodeError(`read metadata record: frame version ${frame}, wanted 1`);
-  }
-  const apiKey = reader.readUvarint();
-  const version = reader.readUvarint();
+  const { apiKey, version } = readFrame(reader);
   const type = byApiKey.get(apiKey);
   if (type === undefined) throw new DecodeError(`read metadata record: unknown type ${apiKey}`);
   if (!inRange(version, type.message.versions)) {

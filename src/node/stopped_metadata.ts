@@ -3,11 +3,11 @@
 import { BrokerConfig } from "../config/broker_config.ts";
 import { UsageError } from "../core/errors.ts";
 import { type Logger, silentLogger } from "../core/logger.ts";
-import { emptyImage, type MetadataImage } from "../metadata/image.ts";
+import type { MetadataImage } from "../metadata/image.ts";
 import type { Platform } from "../platform/platform.ts";
 import { readMetaProperties } from "../quorum/meta_properties.ts";
 import { METADATA_LOG, MetadataLog } from "../quorum/metadata_log.ts";
-import { imageOfSnapshot } from "../quorum/snapshot_image.ts";
+import { loadNewestImage } from "../quorum/snapshot_image.ts";
 import { imageOfLog } from "../quorum/whole_log.ts";
 
 export type Machine = Pick<Platform, "disk" | "clock" | "timers" | "random">;
@@ -37,11 +37,9 @@ export function readStoppedImage(machine: Machine, directories: readonly string[
   if (directory === undefined || meta === null) {
     throw new UsageError(`no metadata log is in ${directories.join(", ")}; wanted all directories of a node`);
   }
-  return withMetadataLog(machine, { directory, logger: silentLogger }, (log) => {
-    const [id, snapshot] = [log.newestSnapshot, log.loadNewestSnapshot()];
-    const first = id === null || snapshot === null
-      ? emptyImage(meta.clusterId)
-      : imageOfSnapshot(meta.clusterId, id, snapshot);
-    return imageOfLog(log, first, machine);
-  });
+  return withMetadataLog(
+    machine,
+    { directory, logger: silentLogger },
+    (log) => imageOfLog(log, loadNewestImage(meta.clusterId, log).image, machine),
+  );
 }

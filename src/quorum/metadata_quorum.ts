@@ -9,7 +9,7 @@ import { Histogram } from "../metrics/histogram.ts";
 import { type LeaderEpoch, NO_NODE, type NodeId, type Offset } from "../core/ids.ts";
 import type { MetadataChange } from "../metadata/change.ts";
 import { compareImages } from "../metadata/compare_images.ts";
-import { emptyImage, type MetadataImage } from "../metadata/image.ts";
+import { type MetadataImage } from "../metadata/image.ts";
 import { ImageLoader, type ImageUpdate } from "../metadata/image_loader.ts";
 import type { Address } from "../platform/network.ts";
 import type { RaftRequest, UpgradeKRaftVersionRequest } from "../raft/messages.ts";
@@ -24,7 +24,7 @@ import { QuorumStateFile } from "./quorum_state_file.ts";
 import { raftConfigOf } from "./raft_config.ts";
 import { SnapshotDownload } from "./snapshot_download.ts";
 import type { SnapshotContent } from "./snapshot_files.ts";
-import { imageOfSnapshot } from "./snapshot_image.ts";
+import { imageOfSnapshot, loadNewestImage } from "./snapshot_image.ts";
 import { Snapshotter } from "./snapshotter.ts";
 import { imageOfLog } from "./whole_log.ts";
 
@@ -110,15 +110,11 @@ export class MetadataQuorum {
   static async open(options: QuorumOptions): Promise<MetadataQuorum> {
     const { platform, logger, config, directory, meta } = options;
     const log = await MetadataLog.open(platform, { dataDirectory: directory, config, logger });
-    const snapshot = log.loadNewestSnapshot();
-    const id = log.newestSnapshot;
+    const { snapshot, image } = loadNewestImage(meta.clusterId, log);
     const stateFile = new QuorumStateFile(platform.disk, log.directory);
     const download = new SnapshotDownload(platform.disk, log.directory);
     download.removeLeftovers();
     const peers = new PeerRequests(options);
-    const image = snapshot === null || id === null
-      ? emptyImage(meta.clusterId)
-      : imageOfSnapshot(meta.clusterId, id, snapshot);
     const quorum: MetadataQuorum = new MetadataQuorum(options, {
       log,
       peers,

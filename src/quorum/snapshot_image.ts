@@ -15,6 +15,7 @@ import type { Platform } from "../platform/platform.ts";
 import type { OffsetAndEpoch } from "../raft/types.ts";
 import { BatchBuilder } from "../records/batch_builder.ts";
 import { type EncodedControlRecord, snapshotFooter, snapshotHeader } from "./control_records.ts";
+import type { MetadataLog } from "./metadata_log.ts";
 import type { SnapshotContent } from "./snapshot_files.ts";
 
 /** The size of the batches in a snapshot. */
@@ -77,4 +78,14 @@ export function imageOfSnapshot(
   for (const value of content.values) delta.replay(decodeMetadataRecord(value));
   const offset = (id.offset - 1) as Offset;
   return delta.apply({ offset, epoch: id.epoch, timestampMs: content.timestampMs }).image;
+}
+
+/** The newest snapshot of a log and its image, which is empty without one. Throws `DecodeError` when it is damaged. */
+export function loadNewestImage(
+  clusterId: string,
+  log: MetadataLog,
+): { readonly snapshot: SnapshotContent | null; readonly image: MetadataImage } {
+  const [id, snapshot] = [log.newestSnapshot, log.loadNewestSnapshot()];
+  const isEmpty = id === null || snapshot === null;
+  return { snapshot, image: isEmpty ? emptyImage(clusterId) : imageOfSnapshot(clusterId, id, snapshot) };
 }

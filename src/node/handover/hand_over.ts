@@ -4,6 +4,7 @@
  * stored record. Nothing is removed, and everything is checked before anything is written.
  */
 
+import { asksForTiering } from "../../config/tiered_topic.ts";
 import { UsageError } from "../../core/errors.ts";
 import { readOffsetCheckpoint, writeOffsetCheckpoint } from "../../log/checkpoint_file.ts";
 import {
@@ -94,7 +95,7 @@ async function checkCluster(image: MetadataImage, store: ObjectStore): Promise<T
 async function readStore(image: MetadataImage, store: ObjectStore): Promise<StoredPartition[]> {
   const partitions: StoredPartition[] = [];
   for (const { name, id } of image.topics.byName.values()) {
-    if (topicConfigs(image, name).get("remote.storage.enable")?.trim().toLowerCase() !== "true") continue;
+    if (!asksForTiering(topicConfigs(image, name))) continue;
     for (const stored of await readStoredTopic(store, topicFolder({ topic: name, topicId: id }))) {
       // Such a segment would be taken for deleted.
       const [fault] = stored.faults;

@@ -7,6 +7,7 @@ import { partitionOfKey } from "../../client/partitioner.ts";
 import { ByteReader, ByteWriter } from "../../core/bytes.ts";
 import { writeUuid } from "../../core/uuid.ts";
 import { codecOf } from "../../protocol/codec.ts";
+import { encodeFramed, readFrame } from "../../protocol/framed_record.ts";
 import {
   type RemoteLogSegmentMetadataRecord,
   remoteLogSegmentMetadataRecord,
@@ -22,8 +23,6 @@ export const CATALOGUE_TOPIC = "__remote_log_metadata";
 /** A segment passes through these states in this order. Kafka reads only those that are COPY_FINISHED. */
 const State = { COPY_STARTED: 0, COPY_FINISHED: 1, DELETE_STARTED: 2, DELETE_FINISHED: 3 } as const;
 
-/** A value begins with this number, the type of its record and the version, each an unsigned varint. */
-const FRAME_VERSION = 1;
 /** The records about segments, by their type. Type 2, the deletion of a partition, is of no concern here. */
 const RECORD_TYPES: readonly Message[] = [
   remoteLogSegmentMetadataRecord,
@@ -58,9 +57,9 @@ export class SegmentCatalogue {
   /** Takes the value of the next record. Throws DecodeError. */
   replay(value: Uint8Array): void {
     const reader = new ByteReader(value);
-    const [frame, type, version] = [reader.readUvarint(), reader.readUvarint(), reader.readUvarint()];
-    const message = RECORD_TYPES[type];
-    if (frame !== FRAME_VERSION || message === undefined || version !== 0) return;
+    const { apiKey, version } = readFrame(reader);
+    const message = RECORD_TYPES[apiKey];
+    if (message === undefined || version !== 0) return;
     const event = codecOf(message, version).decode(reader) as unknown as SegmentEvent;
     const { topicIdPartition: { id: topicId, partition }, id } = event.remoteLogSegmentId;
     this.#eventsOf(topicId, partition).set(id, event);
@@ -128,8 +127,5 @@ function encodeUpdate(
 }
 
 function encode<M extends Message>(message: M, record: Encodable<M>): Uint8Array {
-  const writer = new ByteWriter();
-  for (const number of [FRAME_VERSION, RECORD_TYPES.indexOf(message), 0]) writer.writeUvarint(number);
-  codecOf(message, 0).encode(writer, record);
-  return writer.toBytes();
+  return encodeFramed({ message, apiKey: RECORD_TYPES.indexOf(message), version: 0 }, record);
 }

@@ -1,0 +1,40 @@
+/**
+ * The frame of a record value in the metadata log (KIP-631) and in `__remote_log_metadata` (KIP-405): unsigned varint 1,
+ * the record's type and its version as unsigned varints, then the body.
+ */
+
+import { type ByteReader, ByteWriter } from "../core/bytes.ts";
+import { DecodeError } from "../core/errors.ts";
+import { codecOf } from "./codec.ts";
+import type { Encodable, Message } from "./schema.ts";
+
+const FRAME_VERSION = 1;
+
+/** What the frame says about its body. */
+export interface RecordFrame {
+  readonly apiKey: number;
+  readonly version: number;
+}
+
+const writer = new ByteWriter(512);
+
+export function encodeFramed<M extends Message>(
+  { message, apiKey, version }: RecordFrame & { readonly message: M },
+  body: Encodable<M>,
+): Uint8Array<ArrayBuffer> {
+  writer.reset();
+  writer.writeUvarint(FRAME_VERSION);
+  writer.writeUvarint(apiKey);
+  writer.writeUvarint(version);
+  codecOf(message, version).encode(writer, body);
+  return writer.toBytes();
+}
+
+/** Reads up to the body. Throws {@link DecodeError}. */
+export function readFrame(reader: ByteReader): RecordFrame {
+  const frame = reader.readUvarint();
+  if (frame !== FRAME_VERSION) {
+    throw new DecodeError(`read metadata record: frame version ${frame}, wanted 1`);
+  }
+  return { apiKey: reader.readUvarint(), version: reader.readUvarint() };
+}
