@@ -63,6 +63,8 @@ class ServedConnection {
   }
 
   close(): void {
+    // It stays in its server's list until its read has failed, and must not count as closed again meanwhile.
+    this.isIdle = false;
     this.#onLeft();
     this.#connection.close();
   }

@@ -115,3 +115,17 @@ Deno.test("a stream ends when its client leaves, before or after it has begun", 
     await server.stop(0);
   }
 });
+
+Deno.test("an idle connection is closed once: a caller that lacks files repeats the call until it is false", async () => {
+  const server = await http1(denoPlatform().network).serve(
+    { host: "127.0.0.1", port: 0 },
+    () => new Response(),
+  );
+  using client = await Deno.connect({ hostname: "127.0.0.1", port: server.address.port });
+  await client.write(new TextEncoder().encode("GET / HTTP/1.1\r\nhost: a\r\n\r\n"));
+  await client.read(new Uint8Array(1_000));
+  while (!server.closeIdle()) await new Promise((resolve) => setTimeout(resolve, 1));
+  const isClosedAgain = server.closeIdle();
+  await server.stop(0);
+  assert.equal(isClosedAgain, false);
+});
