@@ -32,6 +32,10 @@ export class SegmentPool {
     this.#limits = limits;
   }
 
+  get maxOpenFiles(): number {
+    return this.#limits.maxOpenFiles;
+  }
+
   get openCount(): number {
     return this.#holders.size;
   }

@@ -140,10 +140,10 @@ export interface Disk {
   skipSyncsIn?(path: string): void;
   /**
    * From now on all concurrent syncs share one of the whole file systems that hold `paths`. That writes thousands of
-   * small files in the time of a few, but also the data of other programs there, so it is meant for a shutdown. False
-   * when unsupported.
+   * small files in the time of a few, but also the data of other programs there, so it is meant for a shutdown.
+   * `atOnce` files may be written at a time. False when unsupported.
    */
-  syncTogether?(paths: readonly string[]): Promise<boolean>;
+  syncTogether?(paths: readonly string[], atOnce: number): Promise<boolean>;
   space(path: string): DiskSpace;
   /** Takes an exclusive lock on a directory through its `.lock` file; fails with "locked" when another holds it. */
   lockDirectory(path: string): DirectoryLock;

@@ -1,6 +1,8 @@
 /** A low limit of open files costs speed, and takes nothing offline. */
 
 import assert from "node:assert/strict";
+import { existsSync } from "node:fs";
+import { CLEAN_SHUTDOWN_MARKER } from "../../src/log/file_names.ts";
 import { batch } from "../harness/batches.ts";
 import { startBroker } from "../harness/broker.ts";
 import { createTopic, produceTo, readAll } from "../harness/requests.ts";
@@ -36,6 +38,24 @@ Deno.test({
     using client = await WireClient.connect(broker.address);
     assert.equal(await readable(client), PARTITIONS);
     assert.equal(await produceTo(client, { topic: "many", partition: PARTITIONS - 1 }, batch(["y"])), 1);
+  },
+});
+
+Deno.test({
+  name: "open files: a node with many more partitions than files stops cleanly",
+  ignore: !hasLimits,
+  sanitizeOps: false,
+  sanitizeResources: false,
+  fn: async () => {
+    await using broker = await startBroker({ prefix: ["prlimit", `--nofile=${FILES}:${FILES}`] });
+    const partitions = 2 * PARTITIONS;
+    using client = await WireClient.connect(broker.address);
+    await createTopic(client, "many", { partitions });
+    for (let partition = 0; partition < partitions; partition++) {
+      await produceTo(client, { topic: "many", partition }, batch(["x"]));
+    }
+    await broker.stop();
+    assert.ok(existsSync(`${broker.dataDir}/${CLEAN_SHUTDOWN_MARKER}`));
   },
 });
 

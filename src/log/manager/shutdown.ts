@@ -7,7 +7,7 @@ import type { LogDirectory } from "../log_directory.ts";
 import type { PartitionLog } from "../partition_log.ts";
 
 const CLOSED_AT_ONCE = 16;
-/** From this many logs on, they are closed faster with shared syncs, and this many at a time. */
+/** From this many logs on, they are closed faster with shared syncs, and up to this many at a time. */
 const SHARED_SYNC_LOGS = 200;
 const CLOSED_TOGETHER = 1024;
 
@@ -33,13 +33,16 @@ export async function closeDirectories(
   directories: Iterable<LogDirectory>,
   { brokerEpoch = -1, withinMs = Infinity, sinceMs }: ShutdownOptions & { readonly sinceMs: number },
 ): Promise<void> {
-  const { clock, report } = context;
+  const { clock, pool, report } = context;
   const endMs = sinceMs + withinMs;
   const all = [...directories];
-  const areTogether = await syncTogether(context, all, endMs);
+  // A log that closes holds two files open: its active segment, and an index or a checkpoint.
+  const together = Math.min(CLOSED_TOGETHER, Math.ceil(pool.maxOpenFiles / 2));
+  const areTogether = await syncTogether(context, all, { endMs, atOnce: together });
+  const atOnce = areTogether ? together : Math.min(CLOSED_AT_ONCE, together);
   for (const directory of all) {
     const { isClean, late } = await closeAll(directory.logs.values(), {
-      atOnce: areTogether ? CLOSED_TOGETHER : CLOSED_AT_ONCE,
+      atOnce,
       isOver: () => clock.monotonicMs() >= endMs,
     });
     if (late > 0) {
@@ -63,12 +66,12 @@ export async function closeDirectories(
 async function syncTogether(
   { clock, disk, timers }: LogContext,
   directories: readonly LogDirectory[],
-  endMs: number,
+  { endMs, atOnce }: { readonly endMs: number; readonly atOnce: number },
 ): Promise<boolean> {
   const count = directories.reduce((sum, { logs }) => sum + logs.size, 0);
   if (count < SHARED_SYNC_LOGS || disk.syncTogether === undefined) return false;
   const paths = directories.map(({ path }) => path);
-  return await within(timers, endMs - clock.monotonicMs(), disk.syncTogether(paths)) ?? false;
+  return await within(timers, endMs - clock.monotonicMs(), disk.syncTogether(paths, atOnce)) ?? false;
 }
 
 /**

@@ -234,7 +234,7 @@ export class FsDisk implements Disk, FileTools {
     }
   }
 
-  async syncTogether(paths: readonly string[]): Promise<boolean> {
+  async syncTogether(paths: readonly string[], atOnce: number): Promise<boolean> {
     if (process.platform !== "linux" || !paths.some((path) => this.mustSync(path))) return false;
     const together = new SharedFlush(() => syncFileSystems(paths));
     try {
@@ -244,7 +244,7 @@ export class FsDisk implements Disk, FileTools {
       return false;
     }
     this.together = together;
-    this.#scarce.useAllThreads();
+    this.#scarce.raiseLimit(atOnce);
     return true;
   }
 

@@ -12,8 +12,6 @@ import type { SpareFiles } from "./spare_files.ts";
  * event loop handles them, and other work waits for up to a quarter of a second.
  */
 const OPENED_ASIDE = 8;
-/** The number of threads for file operations. */
-const THREADS = 32;
 
 export class ScarceFiles {
   readonly #closers = new Set<() => boolean>();
@@ -54,9 +52,12 @@ export class ScarceFiles {
     });
   }
 
-  /** Uses all threads from now on, because the broker no longer serves clients. */
-  useAllThreads(): void {
-    this.#aside.raise(THREADS);
+  /**
+   * Runs so many tasks at a time from now on, for a shutdown. Their files stay open until a sync of the whole file system
+   * has ended, and only those that wait together share that sync.
+   */
+  raiseLimit(atOnce: number): void {
+    this.#aside.raise(atOnce);
   }
 
   #closeSome(error: unknown): boolean {

@@ -20,7 +20,7 @@ Deno.test(
   () =>
     withDirectory(async (directory) => {
       const { disk } = denoPlatform();
-      assert.equal(await disk.syncTogether!([directory]), true);
+      assert.equal(await disk.syncTogether!([directory], 32), true);
       const paths = Array.from({ length: 300 }, (_, index) => `${directory}/${index}`);
       await Promise.all(paths.map(async (path, index) => {
         if (index % 2 === 0) return await disk.writeFileAtomic(path, bytes);
@@ -40,7 +40,7 @@ Deno.test(
   () =>
     withDirectory(async (directory) => {
       const { disk } = denoPlatform();
-      assert.equal(await disk.syncTogether!([`${directory}/absent`]), false);
+      assert.equal(await disk.syncTogether!([`${directory}/absent`], 32), false);
       await disk.writeFileAtomic(`${directory}/file`, bytes);
       assert.deepEqual(disk.readFile(`${directory}/file`), bytes);
       await assert.rejects(disk.syncDirectory(`${directory}/absent`), { code: "not-found" });
