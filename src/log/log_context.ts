@@ -49,10 +49,12 @@ export type LogEvent =
   /** The log cannot be used any more because the disk failed. */
   | { readonly kind: "offline"; readonly log: string; readonly message: string };
 
-/** The recent use of logs, for background work that waits for idle times. */
+/** The recent use of logs, for background work that depends on it. */
 export interface LogActivity {
   /** Counts appends and reads. */
   operations: number;
+  /** Counts the bytes of rolled segments that are durable with their indexes. */
+  settledBytes: number;
 }
 
 export interface LogContext {
@@ -99,7 +101,7 @@ export function createLogContext(options: LogContextOptions): LogContext {
       maxIndexBytes: options.maxIndexBytes ?? 64 * 1024 * 1024,
     }),
     tailCache: new TailCache(options.tailCacheBytes ?? 32 * 1024 * 1024),
-    activity: { operations: 0 },
+    activity: { operations: 0, settledBytes: 0 },
     latency: new DiskLatency(clock),
     producerIdExpirationMs: options.producerIdExpirationMs ?? 24 * 3600 * 1000,
     report: options.report ?? (() => {}),

@@ -215,7 +215,8 @@ export class LogFlusher {
     const target = this.flushedOffset;
     const epochs = this.#epochs;
     const { directory } = this.#log;
-    const { disk } = this.#context;
+    const { activity, disk } = this.#context;
+    let settledBytes = 0;
     for (const each of sealed) {
       if (!this.#sealed.includes(each)) continue;
       if (!each.segment.deleted) await each.segment.saveIndexes({ sync: true });
@@ -223,6 +224,7 @@ export class LogFlusher {
       if (!this.#sealed.includes(each)) continue;
       this.#sealed.splice(this.#sealed.indexOf(each), 1);
       each.segment.pins--;
+      settledBytes += each.segment.sizeBytes;
     }
     if (epochs.isUnsaved()) {
       const entries = epochs.entries.slice();
@@ -233,6 +235,7 @@ export class LogFlusher {
     if (this.#sealed.length === 0 || this.#sealed[0]!.endOffset > target) {
       this.recoveryPoint = Math.max(this.recoveryPoint, Math.min(target, this.flushedOffset));
     }
+    activity.settledBytes += settledBytes;
   }
 }
 

@@ -60,7 +60,7 @@ export class MetadataLog {
     const log = await openLog({
       ...machine,
       pool: new SegmentPool({ maxOpenFiles: 16, maxIndexBytes: 4 * 1024 * 1024 }),
-      activity: { operations: 0 },
+      activity: { operations: 0, settledBytes: 0 },
       latency: new DiskLatency(machine.clock),
       tailCache: new TailCache(TAIL_BYTES),
       producerIdExpirationMs: UNLIMITED,

@@ -148,7 +148,7 @@ export const logConfigs = {
     { acts: true },
   ),
   "log.flush.offset.checkpoint.interval.ms": int(
-    "How often the recovery points, up to which everything is synced, are stored.",
+    "How often the recovery points, up to which everything is synced, are stored; sooner after much traffic.",
     60_000,
     { min: 0, acts: true },
   ),

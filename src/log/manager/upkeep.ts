@@ -14,12 +14,14 @@ const FLUSH_CHECK_INTERVAL_MS = 1000;
 /** How old the last flush of a log with news may become, in milliseconds. */
 const UNFLUSHED_MS = 60_000;
 
-/** How often the upkeep is done, in milliseconds. */
+/** How often the upkeep is done. */
 export interface UpkeepIntervals {
   /** `producer.id.expiration.check.interval.ms`; ten minutes by default. */
   readonly producerIdCheckIntervalMs?: number;
   /** `log.flush.offset.checkpoint.interval.ms` and the one for log start offsets; a minute by default. */
   readonly checkpointIntervalMs?: number;
+  /** Recovery points are saved sooner once they have passed rolled segments of so many bytes; 256 MiB by default. */
+  readonly checkpointBytes?: number;
   /** `replica.high.watermark.checkpoint.interval.ms`; 5 s by default. */
   readonly highWatermarkCheckpointIntervalMs?: number;
 }
@@ -38,11 +40,12 @@ export function startUpkeep(
 ): void {
   const {
     checkpointIntervalMs = 60_000,
+    checkpointBytes = 256 * 1024 * 1024,
     highWatermarkCheckpointIntervalMs = 5000,
     producerIdCheckIntervalMs = 600_000,
   } = intervals;
   const { context, logs, scheduler } = parts;
-  const { clock } = context;
+  const { activity, clock } = context;
   const checkpoint = (kind: CheckpointKind) => () => writeCheckpoints(directories, kind);
   const forEachLog = (task: (log: PartitionLog) => void) => async () => {
     await runSteps(eachLog(logs, task), { loop: context, what: "log: upkeep" });
@@ -51,6 +54,13 @@ export function startUpkeep(
     log.rollIfOld();
     if (unflushedMs(log, clock) >= log.config.flushMs) void log.flush();
   });
+  // A busy node writes tens of gigabytes in one interval, and a recovery would read all of them again.
+  let savedBytes = 0;
+  const saveRecoveryPointsEarly = async () => {
+    if (activity.settledBytes - savedBytes < checkpointBytes) return;
+    savedBytes = activity.settledBytes;
+    await writeCheckpoints(directories, "recoveryPoints");
+  };
   const expireProducers = forEachLog((log) =>
     log.expireProducers(clock.wallMs(), context.producerIdExpirationMs)
   );
@@ -58,6 +68,7 @@ export function startUpkeep(
   scheduler.every(checkpointIntervalMs, checkpoint("recoveryPoints"));
   scheduler.every(checkpointIntervalMs, checkpoint("logStartOffsets"));
   scheduler.every(FLUSH_CHECK_INTERVAL_MS, flushAndRoll);
+  scheduler.every(FLUSH_CHECK_INTERVAL_MS, saveRecoveryPointsEarly);
   scheduler.every(checkpointIntervalMs, () => flushOld(parts));
   scheduler.every(producerIdCheckIntervalMs, expireProducers);
 }

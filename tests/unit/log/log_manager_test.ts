@@ -3,6 +3,8 @@
 import assert from "node:assert/strict";
 import type { Uuid } from "../../../src/core/ids.ts";
 import { Prng } from "../../../src/core/prng.ts";
+import { readOffsetCheckpoint } from "../../../src/log/checkpoint_file.ts";
+import { RECOVERY_POINT_CHECKPOINT } from "../../../src/log/file_names.ts";
 import type { LogConfig } from "../../../src/log/log_config.ts";
 import { LogManager, type LogManagerOptions } from "../../../src/log/log_manager.ts";
 import { abortedTransactions } from "../../../src/log/producers/aborted_transactions.ts";
@@ -646,4 +648,21 @@ Deno.test("a new log does not begin on what a failed deletion has left under its
   await manager.close();
   const again = (await open({ disk: disk.afterKill() })).manager.get("a", 0)!;
   assert.equal(again.logEndOffset, log.logEndOffset);
+});
+
+Deno.test("recovery points are saved before their interval once enough closed segments are durable", async () => {
+  const { disk, time, create, config } = await open({ checkpointBytes: 3 * tinyConfig.segmentBytes });
+  const log = create("a");
+  const savedAfterRolls = async (segments: number) => {
+    while (log.sizeBytes < segments * config.segmentBytes) fill(log, 1);
+    await log.flusher.idle();
+    time.advance(1000);
+    await settle();
+    return readOffsetCheckpoint(disk, `/data/${RECOVERY_POINT_CHECKPOINT}`).get("a-0") ?? 0;
+  };
+  assert.equal(await savedAfterRolls(2), 0);
+  const saved = await savedAfterRolls(5);
+  assert.equal(saved, log.active.baseOffset);
+  assert.equal(await savedAfterRolls(7), saved);
+  assert.ok(log.recoveryPoint > saved);
 });
