@@ -11,7 +11,7 @@ import { LEADER_EPOCH_CHECKPOINT, offsetPath, SNAPSHOT_SUFFIX } from "./file_nam
 import { join, parentOf } from "./paths.ts";
 import { isAboutRemoved, type Segment } from "./segment.ts";
 
-/** How long the flusher of a full disk rests, in milliseconds. */
+/** How long a flusher rests that lacks disk space or open files, in milliseconds. */
 const RETRY_MS = 1_000;
 
 /** The parts of a log that its flusher uses. */
@@ -53,7 +53,7 @@ export class LogFlusher {
   #waiters: Waiter[] = [];
   #running: Promise<void> | null = null;
   #isStopped = false;
-  /** Whether the next round waits until there may be disk space again. */
+  /** Whether the next round waits until there may be disk space or open files again. */
   #isResting = false;
   /** Counts truncations. */
   #generation = 0;
@@ -81,7 +81,7 @@ export class LogFlusher {
 
   /** Adds a rolled segment, and syncs it in the background. */
   onSealed(segment: Segment, endOffset: number, snapshot: Uint8Array): void {
-    segment.pins++;
+    segment.indexPins++;
     this.#sealed.push({ segment, endOffset, snapshot });
     this.#kick();
   }
@@ -112,7 +112,7 @@ export class LogFlusher {
     this.recoveryPoint = Math.min(this.recoveryPoint, endOffset);
     this.#sealed = this.#sealed.filter((sealed) => {
       if (sealed.endOffset <= endOffset) return true;
-      sealed.segment.pins--;
+      sealed.segment.indexPins--;
       return false;
     });
     this.#settle((waiter) => waiter.offset > endOffset, false);
@@ -132,7 +132,7 @@ export class LogFlusher {
   stop(): void {
     this.#isStopped = true;
     this.#settle(() => true, false);
-    for (const { segment } of this.#sealed) segment.pins--;
+    for (const { segment } of this.#sealed) segment.indexPins--;
     this.#sealed = [];
   }
 
@@ -148,13 +148,13 @@ export class LogFlusher {
   #kick(): void {
     if (this.#running !== null) return;
     this.#isResting = false;
-    this.#running = this.#run().finally(() => {
+    this.#running = this.#context.pool.flushes.run(() => this.#run()).finally(() => {
       this.#running = null;
       if (!this.#isResting && (this.#waiters.length > 0 || this.#sealed.length > 0)) this.#kick();
     });
   }
 
-  /** The records are in their file, and reads go on: what is written beside them can wait. */
+  /** The records are in their file, and reads go on: the rest can wait. */
   #rest(): void {
     this.#isResting = true;
     this.#context.timers.after(RETRY_MS, () => {
@@ -167,6 +167,7 @@ export class LogFlusher {
     try {
       // All callers of this turn of the loop share one sync.
       await Promise.resolve();
+      if (this.#isStopped) return;
       const generation = this.#generation;
       const sealed = [...this.#sealed];
       // Without waiting callers only rolled segments are synced.
@@ -182,7 +183,8 @@ export class LogFlusher {
       if (!(error instanceof DiskError)) throw error;
       // Files that were removed during this round are not part of the next one.
       if (isAboutRemoved(error)) return;
-      if (isSynced && error.isPassing) this.#rest();
+      // A sync that has failed may have dropped records; one that could not open its file has not begun.
+      if (isSynced ? error.isPassing : error.code === "too-many-files") this.#rest();
       else this.#log.fail(error);
     }
   }
@@ -200,7 +202,12 @@ export class LogFlusher {
   async syncDirectories(): Promise<void> {
     for (const directory of this.#unsyncedDirectories) {
       this.#unsyncedDirectories.delete(directory);
-      await this.#context.disk.syncDirectory(directory);
+      try {
+        await this.#context.disk.syncDirectory(directory);
+      } catch (error) {
+        this.#unsyncedDirectories.add(directory);
+        throw error;
+      }
     }
   }
 
@@ -223,7 +230,7 @@ export class LogFlusher {
       await disk.writeFileAtomic(offsetPath(directory, each.endOffset, SNAPSHOT_SUFFIX), each.snapshot);
       if (!this.#sealed.includes(each)) continue;
       this.#sealed.splice(this.#sealed.indexOf(each), 1);
-      each.segment.pins--;
+      each.segment.indexPins--;
       settledBytes += each.segment.sizeBytes;
     }
     if (epochs.isUnsaved()) {

@@ -80,6 +80,8 @@ export class Segment implements Poolable {
   indexesBuilt = false;
   used = false;
   pins = 0;
+  /** While positive, the indexes are not saved yet and stay in memory. The file may be closed. */
+  indexPins = 0;
   /** Where the bytes begin that this process has written. The bytes before may have changed on the disk. */
   writtenFrom: number;
 
@@ -182,7 +184,7 @@ export class Segment implements Poolable {
     this.#file?.close();
     this.#file = null;
     // The indexes of the active segment exist only in memory.
-    if (this.sealed && this.pins === 0) this.indexes = null;
+    if (this.sealed && this.pins + this.indexPins === 0) this.indexes = null;
   }
 
   /** Writes whole batches at the end, in one write. Throws DiskError; then the segment is as it was. */

@@ -3,6 +3,7 @@
  * come back on the next use, so a broker with ten thousand partitions needs neither ten thousand of them.
  */
 
+import { LimitedRuns } from "../core/limited_runs.ts";
 import { ReadBuffers } from "./read/read_buffers.ts";
 
 /** The parts of a segment that the pool uses. */
@@ -23,6 +24,10 @@ export interface SegmentPoolLimits {
 export class SegmentPool {
   /** For reads of the segments' files. */
   readonly readBuffers = new ReadBuffers();
+  /** How many flushes, and how many reads, may run at a time: their files cannot be closed meanwhile. */
+  readonly maxAtOnce: number;
+  readonly flushes: LimitedRuns;
+  readonly reads: LimitedRuns;
   readonly #limits: SegmentPoolLimits;
   /** Index bytes by segment that holds something, in the order in which they were last passed by. */
   readonly #holders = new Map<Poolable, number>();
@@ -30,10 +35,9 @@ export class SegmentPool {
 
   constructor(limits: SegmentPoolLimits) {
     this.#limits = limits;
-  }
-
-  get maxOpenFiles(): number {
-    return this.#limits.maxOpenFiles;
+    this.maxAtOnce = Math.ceil(limits.maxOpenFiles / 2);
+    this.flushes = new LimitedRuns(this.maxAtOnce);
+    this.reads = new LimitedRuns(this.maxAtOnce);
   }
 
   get openCount(): number {

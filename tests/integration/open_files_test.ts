@@ -2,9 +2,10 @@
 
 import assert from "node:assert/strict";
 import { existsSync } from "node:fs";
-import { CLEAN_SHUTDOWN_MARKER } from "../../src/log/file_names.ts";
+import { CLEAN_SHUTDOWN_MARKER, offsetPath, SNAPSHOT_SUFFIX } from "../../src/log/file_names.ts";
 import { batch } from "../harness/batches.ts";
 import { startBroker } from "../harness/broker.ts";
+import { until } from "../harness/eventually.ts";
 import { createTopic, produceTo, readAll } from "../harness/requests.ts";
 import { WireClient } from "../harness/wire.ts";
 
@@ -54,8 +55,30 @@ Deno.test({
     for (let partition = 0; partition < partitions; partition++) {
       await produceTo(client, { topic: "many", partition }, batch(["x"]));
     }
-    await broker.stop();
-    assert.ok(existsSync(`${broker.dataDir}/${CLEAN_SHUTDOWN_MARKER}`));
+    const { stderr } = await broker.stop();
+    assert.ok(existsSync(`${broker.dataDir}/${CLEAN_SHUTDOWN_MARKER}`), stderr);
+  },
+});
+
+Deno.test({
+  name: "open files: many more partitions than files roll at the same moment, and all stay online",
+  ignore: !hasLimits,
+  sanitizeOps: false,
+  sanitizeResources: false,
+  fn: async () => {
+    await using broker = await startBroker({ prefix: ["prlimit", `--nofile=${FILES}:${FILES}`] });
+    const partitions = Array.from({ length: 2 * PARTITIONS }, (_, partition) => partition);
+    using client = await WireClient.connect(broker.address);
+    await createTopic(client, "many", { partitions: partitions.length, configs: { "segment.ms": "1000" } });
+    const produceToAll = () =>
+      Promise.all(
+        partitions.map((partition) => produceTo(client, { topic: "many", partition }, batch(["x"]))),
+      );
+    const isRolled = (partition: number) =>
+      existsSync(offsetPath(`${broker.dataDir}/many-${partition}`, 1, SNAPSHOT_SUFFIX));
+    await produceToAll();
+    await until(() => partitions.every(isRolled), "all logs to roll");
+    assert.deepEqual(await produceToAll(), partitions.map(() => 1));
   },
 });
 

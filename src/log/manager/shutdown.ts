@@ -36,8 +36,7 @@ export async function closeDirectories(
   const { clock, pool, report } = context;
   const endMs = sinceMs + withinMs;
   const all = [...directories];
-  // A log that closes holds two files open: its active segment, and an index or a checkpoint.
-  const together = Math.min(CLOSED_TOGETHER, Math.ceil(pool.maxOpenFiles / 2));
+  const together = Math.min(CLOSED_TOGETHER, pool.maxAtOnce);
   const areTogether = await syncTogether(context, all, { endMs, atOnce: together });
   const atOnce = areTogether ? together : Math.min(CLOSED_AT_ONCE, together);
   for (const directory of all) {

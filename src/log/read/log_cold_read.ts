@@ -26,7 +26,7 @@ export async function loadRecords(
 ): Promise<ReadRecords | ReadRefused> {
   const { truncations } = log;
   try {
-    const bytes = await readFrom(log, fetchOffset, maxBytes, options);
+    const bytes = await log.context.pool.reads.run(() => readFrom(log, fetchOffset, maxBytes, options));
     // After a truncation the bytes may be half old and half new.
     if (truncations !== log.truncations) return await readAgain(log, fetchOffset, maxBytes, options);
     if (log.offline !== null || log.closed) return STORAGE_ERROR;

@@ -70,7 +70,7 @@ export class FsDisk implements Disk, FileTools {
   readonly #atomicWrites = new WritesInTurn();
 
   readonly isCached: IsCached | null;
-  together: SharedFlush | null = null;
+  #together: SharedFlush | null = null;
   readonly #unsynced: string[] = [];
   readonly #spare = new SpareFiles();
   readonly #scarce = new ScarceFiles(this.#spare);
@@ -145,7 +145,7 @@ export class FsDisk implements Disk, FileTools {
     try {
       for (let done = 0; done < bytes.length;) done += await writtenTo(descriptor, bytes, { done });
       if (!this.mustSync(path)) return;
-      await this.together?.flush();
+      await this.syncShared();
       await settled((done) => fs.fdatasync(descriptor, done));
     } finally {
       await settled((done) => fs.close(descriptor, done));
@@ -216,7 +216,7 @@ export class FsDisk implements Disk, FileTools {
 
   async syncDirectory(path: string): Promise<void> {
     if (!this.mustSync(path)) return;
-    await (this.together?.flush() ?? this.#scarce.openAside(() => this.#syncDirectory(path)));
+    if (!await this.syncShared()) await this.#scarce.openAside(() => this.#syncDirectory(path));
   }
 
   async #syncDirectory(path: string): Promise<void> {
@@ -236,16 +236,21 @@ export class FsDisk implements Disk, FileTools {
 
   async syncTogether(paths: readonly string[], atOnce: number): Promise<boolean> {
     if (process.platform !== "linux" || !paths.some((path) => this.mustSync(path))) return false;
-    const together = new SharedFlush(() => syncFileSystems(paths));
-    try {
-      await together.flush();
-    } catch {
-      // The system has no such command, or a disk has failed, which the syncs of each file will tell.
-      return false;
-    }
-    this.together = together;
+    this.#together = new SharedFlush(() => syncFileSystems(paths));
+    if (!await this.syncShared()) return false;
     this.#scarce.raiseLimit(atOnce);
     return true;
+  }
+
+  async syncShared(): Promise<boolean> {
+    if (this.#together === null) return false;
+    try {
+      await this.#together.flush();
+      return true;
+    } catch {
+      // The system has no such command, or no file to start it. Or a disk has failed, which each file's sync will tell.
+      return false;
+    }
   }
 
   space(path: string): DiskSpace {

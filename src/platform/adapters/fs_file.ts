@@ -24,8 +24,8 @@ export type IsCached = (descriptor: number, position: number, length: number) =>
 export interface FileTools {
   /** Null when unsupported. */
   readonly isCached: IsCached | null;
-  /** Syncs whole file systems at once, so that the sync of each file is quick; null when not in use. */
-  readonly together: SharedFlush | null;
+  /** Syncs whole file systems at once, so that the sync of each file is quick. False when not in use, or it failed. */
+  syncShared(): Promise<boolean>;
   /** Whether what is at this path has to survive a crash of the machine. */
   mustSync(path: string): boolean;
 }
@@ -194,7 +194,7 @@ export class FsFile implements DiskFile {
   async #flush(): Promise<void> {
     if (!this.#tools.mustSync(this.path)) return;
     try {
-      await this.#tools.together?.flush();
+      await this.#tools.syncShared();
       await settled((done) => fs.fdatasync(this.#descriptor, done));
     } catch (error) {
       throw diskError("sync", this.path, error);

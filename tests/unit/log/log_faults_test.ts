@@ -113,6 +113,25 @@ Deno.test("a read that can open no file is refused, and the next one is not", as
   assert.deepEqual(await log.offsetForTimestamp(3), { timestampMs: 3, offset: 3, leaderEpoch: 0 });
 });
 
+for (const operation of ["open", "sync directory"] as const) {
+  Deno.test(`a flush whose ${operation} lacks a file waits for one, and the log stays online`, async () => {
+    const disk = new CrashDisk();
+    const time = new ManualTime();
+    const { log } = await openTinyLog(disk, {}, { time });
+    appended(log.append(batchOf(["kept"]), leader));
+    log.active.giveUp();
+    failOn(disk, operation, /^/, "too-many-files");
+    const flushed = log.flush();
+    await log.flusher.idle();
+    assert.deepEqual([log.offline, log.flushedOffset], [null, 0]);
+    const synced = new Set<string>();
+    disk.onOperation = (each, path) => void (each === "sync directory" && synced.add(path));
+    time.advance(1000);
+    assert.equal(await flushed, true);
+    assert.ok(synced.has(log.directory));
+  });
+}
+
 Deno.test("a failed write takes the log offline, once, and what it wrote does not come back", async () => {
   const disk = new CrashDisk();
   const { log, events } = await openTinyLog(disk);

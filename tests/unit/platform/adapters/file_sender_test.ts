@@ -12,7 +12,11 @@ const NOTHING = new Uint8Array(0);
 async function withRange(byteLength: number, task: (range: FileRange) => Promise<void>): Promise<void> {
   const path = Deno.makeTempFileSync();
   Deno.writeFileSync(path, new Uint8Array(byteLength));
-  const file = new FsFile(path, 0, { isCached: null, together: null, mustSync: () => true });
+  const file = new FsFile(path, 0, {
+    isCached: null,
+    syncShared: () => Promise.resolve(false),
+    mustSync: () => true,
+  });
   try {
     await task({ file, position: 0, byteLength, isIntact: () => true });
   } finally {
