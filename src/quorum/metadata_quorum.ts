@@ -9,7 +9,7 @@ import { Histogram } from "../metrics/histogram.ts";
 import { type LeaderEpoch, NO_NODE, type NodeId, type Offset } from "../core/ids.ts";
 import type { MetadataChange } from "../metadata/change.ts";
 import { compareImages } from "../metadata/compare_images.ts";
-import { type MetadataImage } from "../metadata/image.ts";
+import type { MetadataImage } from "../metadata/image.ts";
 import { ImageLoader, type ImageUpdate } from "../metadata/image_loader.ts";
 import type { Address } from "../platform/network.ts";
 import type { RaftRequest, UpgradeKRaftVersionRequest } from "../raft/messages.ts";
