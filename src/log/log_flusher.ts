@@ -146,7 +146,7 @@ export class LogFlusher {
   }
 
   #kick(): void {
-    if (this.#running !== null) return;
+    if (this.#running !== null || this.#isStopped) return;
     this.#isResting = false;
     this.#running = this.#context.pool.flushes.run(() => this.#run()).finally(() => {
       this.#running = null;
@@ -157,9 +157,7 @@ export class LogFlusher {
   /** The records are in their file, and reads go on: the rest can wait. */
   #rest(): void {
     this.#isResting = true;
-    this.#context.timers.after(RETRY_MS, () => {
-      if (!this.#isStopped) this.#kick();
-    });
+    this.#context.timers.after(RETRY_MS, () => this.#kick());
   }
 
   async #run(): Promise<void> {

@@ -132,6 +132,15 @@ for (const operation of ["open", "sync directory"] as const) {
   });
 }
 
+Deno.test("the flusher of an offline log comes to rest, also when retention rolls the log after that", async () => {
+  const { log } = await openTinyLog(new CrashDisk());
+  appended(log.append(batchOf(["expired"]), leader));
+  log.fail(new DiskError("io", log.directory, "made to fail"));
+  log.expireTo(1, 0);
+  await log.flusher.idle();
+  assert.deepEqual([log.segments.count, log.recoveryPoint], [2, 0]);
+});
+
 Deno.test("a failed write takes the log offline, once, and what it wrote does not come back", async () => {
   const disk = new CrashDisk();
   const { log, events } = await openTinyLog(disk);
