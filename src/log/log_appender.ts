@@ -215,7 +215,7 @@ export function refuseFailure(log: PartitionLog, error: unknown): AppendRefused 
   if (!(error instanceof DiskError)) throw error;
   // Reads work while the disk is full, and appends work again when there is space; the same when no file can be
   // opened.
-  if (error.code === "no-space" || error.code === "too-many-files") {
+  if (error.isPassing) {
     return refused("no-space", error.message);
   }
   log.fail(error);

@@ -4,7 +4,7 @@ import assert from "node:assert/strict";
 import { existsSync } from "node:fs";
 import { CLEAN_SHUTDOWN_MARKER, offsetPath, SNAPSHOT_SUFFIX } from "../../src/log/file_names.ts";
 import { batch } from "../harness/batches.ts";
-import { startBroker } from "../harness/broker.ts";
+import { type BrokerProcess, startBroker } from "../harness/broker.ts";
 import { until } from "../harness/eventually.ts";
 import { createTopic, produceTo, readAll } from "../harness/requests.ts";
 import { WireClient } from "../harness/wire.ts";
@@ -14,13 +14,23 @@ const PARTITIONS = 150;
 const hasLimits = Deno.build.os === "linux" &&
   (await new Deno.Command("prlimit", { stdout: "null" }).output().catch(() => null))?.success === true;
 
-Deno.test({
-  name: "open files: more partitions than files are written, read, and there after a restart",
-  ignore: !hasLimits,
-  sanitizeOps: false,
-  sanitizeResources: false,
-  fn: async () => {
-    await using broker = await startBroker({ prefix: ["prlimit", `--nofile=${FILES}:${FILES}`] });
+/** Declares a test of a broker that may open {@link FILES} files. */
+function testWithFewFiles(name: string, check: (broker: BrokerProcess) => Promise<void>): void {
+  Deno.test({
+    name: `open files: ${name}`,
+    ignore: !hasLimits,
+    sanitizeOps: false,
+    sanitizeResources: false,
+    fn: async () => {
+      await using broker = await startBroker({ prefix: ["prlimit", `--nofile=${FILES}:${FILES}`] });
+      await check(broker);
+    },
+  });
+}
+
+testWithFewFiles(
+  "more partitions than files are written, read, and there after a restart",
+  async (broker) => {
     const partitions = Array.from({ length: PARTITIONS }, (_, partition) => partition);
     const readable = async (client: WireClient) => {
       const read = partitions.map((partition) => readAll(client, { topic: "many", partition }));
@@ -40,33 +50,22 @@ Deno.test({
     assert.equal(await readable(client), PARTITIONS);
     assert.equal(await produceTo(client, { topic: "many", partition: PARTITIONS - 1 }, batch(["y"])), 1);
   },
+);
+
+testWithFewFiles("a node with many more partitions than files stops cleanly", async (broker) => {
+  const partitions = 2 * PARTITIONS;
+  using client = await WireClient.connect(broker.address);
+  await createTopic(client, "many", { partitions });
+  for (let partition = 0; partition < partitions; partition++) {
+    await produceTo(client, { topic: "many", partition }, batch(["x"]));
+  }
+  const { stderr } = await broker.stop();
+  assert.ok(existsSync(`${broker.dataDir}/${CLEAN_SHUTDOWN_MARKER}`), stderr);
 });
 
-Deno.test({
-  name: "open files: a node with many more partitions than files stops cleanly",
-  ignore: !hasLimits,
-  sanitizeOps: false,
-  sanitizeResources: false,
-  fn: async () => {
-    await using broker = await startBroker({ prefix: ["prlimit", `--nofile=${FILES}:${FILES}`] });
-    const partitions = 2 * PARTITIONS;
-    using client = await WireClient.connect(broker.address);
-    await createTopic(client, "many", { partitions });
-    for (let partition = 0; partition < partitions; partition++) {
-      await produceTo(client, { topic: "many", partition }, batch(["x"]));
-    }
-    const { stderr } = await broker.stop();
-    assert.ok(existsSync(`${broker.dataDir}/${CLEAN_SHUTDOWN_MARKER}`), stderr);
-  },
-});
-
-Deno.test({
-  name: "open files: many more partitions than files roll at the same moment, and all stay online",
-  ignore: !hasLimits,
-  sanitizeOps: false,
-  sanitizeResources: false,
-  fn: async () => {
-    await using broker = await startBroker({ prefix: ["prlimit", `--nofile=${FILES}:${FILES}`] });
+testWithFewFiles(
+  "many more partitions than files roll at the same moment, and all stay online",
+  async (broker) => {
     const partitions = Array.from({ length: 2 * PARTITIONS }, (_, partition) => partition);
     using client = await WireClient.connect(broker.address);
     await createTopic(client, "many", { partitions: partitions.length, configs: { "segment.ms": "1000" } });
@@ -80,7 +79,7 @@ Deno.test({
     await until(() => partitions.every(isRolled), "all logs to roll");
     assert.deepEqual(await produceToAll(), partitions.map(() => 1));
   },
-});
+);
 
 Deno.test({
   name: "open files: HTTP connections that wait for nothing leave enough for logs and for Kafka's clients",
