@@ -102,7 +102,7 @@ function isInOverview(workload: WorkloadResult): boolean {
 
 function detail(workload: WorkloadResult, usual: Conditions): string[] {
   const { date, machine, versions, load, scale, stolenShare = 0 } = workload.conditions;
-  const other = versions.filter((version) => !usual.versions.includes(version));
+  const other = [...new Set(versions)].filter((version) => !usual.versions.includes(version));
   if (machine !== usual.machine) other.push(machine);
   const stolen = `the host took ${(stolenShare * 100).toFixed(1)}% of the processors`;
   const under = [`${date}, load average ${load}`, stolen, ...scale === 1 ? [] : [`scale ${scale}`], ...other];
