@@ -242,6 +242,7 @@ class Run {
     await this.#await("replicas get in sync", isWhole, () => this.cluster.lagging.join("; "));
     await this.#awaitNone("nodes know who lives", () => this.cluster.strangers, GOSSIP_TIMEOUT_US);
     await this.#awaitNone("controllers vote", () => this.cluster.observers);
+    await this.#await("connections deliver", this.#nowAndThen(() => !this.#world.fabric.isRetransmitting));
   }
 
   async #awaitClients(what: string): Promise<void> {

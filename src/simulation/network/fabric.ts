@@ -72,6 +72,13 @@ export class Fabric {
     );
   }
 
+  /** Whether a connection waits for a retransmission. Its back-off outlasts the cut of a link by seconds. */
+  get isRetransmitting(): boolean {
+    return [...this.pairs].some(({ client, server }) =>
+      client.outgoing.isRetransmitting || server.outgoing.isRetransmitting
+    );
+  }
+
   /** An unused port of a host. */
   freePort(host: string): number {
     let port = this.#nextPort.get(host) ?? 49152;

@@ -152,6 +152,12 @@ export class Flow {
     this.#arrival = this.#scheduler.after(delayUs, "resend", null, () => this.#onArrival());
   }
 
+  /** Whether the flow is stalled, or data wait for a retransmission that will reach the far end. */
+  get isRetransmitting(): boolean {
+    if (this.#scheduler.nowUs < this.#stalledUntilUs) return true;
+    return this.#arrival !== null && this.#attempt > 0 && this.#ends.reachable();
+  }
+
   /** Of what arrives next only a share does, from 0 to less than 1; then `then` breaks the connection. */
   cutNext(share: number, then: () => void): void {
     this.#cut = { share, then };
