@@ -41,6 +41,11 @@ export class Leaving {
       }
       await this.#takeOut();
     }
+    // A reassignment that was under way may have given it a replica just before it was unregistered (seed 7200705).
+    while (!this.#isEmpty()) {
+      await this.#moveAway();
+      await platform.timers.sleep(RETRY_MS);
+    }
     context.note(this.#options.name, "has removed", this.#id);
     this.#session.close();
   }
@@ -58,7 +63,7 @@ export class Leaving {
           this.#node.membership = "leaving";
           return this.#node.start();
         }
-        await this.#strikeOut();
+        if (this.#isEmpty()) await this.#strikeOut();
       }
       await platform.timers.sleep(RETRY_MS);
     }
