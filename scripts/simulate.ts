@@ -5,7 +5,7 @@
  * command that replays it.
  * `--replay` shows the transcript up to where it fails. A range of nodes lets each seed draw how many there are.
  * `--tiered` gives every cluster an object store, which fails, too; without it some have one.
- * `--jobs` shares the seeds among so many processes, 0 among as many as there are cores.
+ * `--jobs` shares the seeds among so many processes, 0 among as many as there are cores; a seed that hangs there fails.
  */
 
 import { availableParallelism } from "node:os";
@@ -21,6 +21,9 @@ import { runHandedSeeds, type SeedOutcome, shareSeeds, WORKER } from "./simulati
 
 /** How often whoever waits is told how far it is. */
 const PROGRESS_SEEDS = 50;
+
+/** The real time that a shared seed may take for each virtual second of faults, shrinking included. */
+const TIMEOUT_MS_PER_SECOND = 30_000;
 
 /** The words of the command line. */
 interface Settings {
@@ -195,7 +198,8 @@ async function runAll(settings: Settings, tally: Tally): Promise<void> {
   const next = () => seed < settings.from + settings.seeds ? seed++ : null;
   const onOutcome = (outcome: SeedOutcome) => tally.onOutcome(outcome);
   if (settings.jobs > 1) {
-    return await shareSeeds({ jobs: settings.jobs, args: process.argv.slice(2), next, onOutcome });
+    const timeoutMs = Math.max(settings.seconds, 20) * TIMEOUT_MS_PER_SECOND;
+    return await shareSeeds({ jobs: settings.jobs, args: process.argv.slice(2), timeoutMs, next, onOutcome });
   }
   for (let each = next(); each !== null; each = next()) {
     if (!onOutcome(await runSeed(settings, each))) return;

@@ -23,6 +23,8 @@ export interface Sharing {
   readonly jobs: number;
   /** The words of the command line for each of them. */
   readonly args: readonly string[];
+  /** How much real time a seed may take before its process counts as hung. */
+  readonly timeoutMs: number;
   /** The next seed; null when there is none left. */
   readonly next: () => number | null;
   /** Told of each seed when it has ended; whether to go on. */
@@ -44,7 +46,7 @@ const ENGINE =
 const SEEDS_EACH = 100;
 
 /** Runs seeds in several processes until there are none left, or `onOutcome` has had enough. */
-export async function shareSeeds({ jobs, args, next, onOutcome }: Sharing): Promise<void> {
+export async function shareSeeds({ jobs, args, timeoutMs, next, onOutcome }: Sharing): Promise<void> {
   const workers = new Set<Worker>();
   let over = false;
   const end = () => {
@@ -59,7 +61,7 @@ export async function shareSeeds({ jobs, args, next, onOutcome }: Sharing): Prom
         worker?.end();
         workers.add(worker = new Worker(args));
       }
-      const outcome = await worker.run(seed);
+      const outcome = await worker.run(seed, timeoutMs);
       if (!over && !onOutcome(outcome)) end();
     }
     worker?.end();
@@ -97,13 +99,18 @@ class Worker {
     return this.#ended || this.#seeds >= SEEDS_EACH;
   }
 
-  /** Runs a seed; one in which the process breaks down has failed. */
-  async run(seed: number): Promise<SeedOutcome> {
+  /** Runs a seed; one in which the process breaks down or hangs has failed. */
+  async run(seed: number, timeoutMs: number): Promise<SeedOutcome> {
     this.#seeds++;
+    const timer = setTimeout(() => {
+      this.end();
+      this.#onExit(`it hung for ${timeoutMs / 1000} s`);
+    }, timeoutMs);
     const outcome = await new Promise<SeedOutcome | string>((resolve) => {
       this.#onOutcome = resolve;
       this.#child.stdin!.write(`${seed}\n`);
     });
+    clearTimeout(timer);
     if (typeof outcome !== "string") return outcome;
     const report = [`FAILED seed ${seed}: the process that ran it has ended: ${outcome}`];
     return { seed, failed: true, virtualUs: 0, events: 0, report };
