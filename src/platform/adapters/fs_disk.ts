@@ -60,6 +60,10 @@ function syncFileSystems(paths: readonly string[]): Promise<void> {
   return settled((done) => execFile("sync", ["-f", ...paths], done));
 }
 
+function deviceOf(path: string): number {
+  return onDisk("sync directory", path, () => fs.statSync(path).dev);
+}
+
 /** The machine's file systems. */
 export class FsDisk implements Disk, FileTools {
   readonly openFilesLimit = openFilesLimit();
@@ -71,6 +75,8 @@ export class FsDisk implements Disk, FileTools {
 
   readonly isCached: IsCached | null;
   #together: SharedFlush | null = null;
+  /** The file systems that a shared sync covers. The metadata log may be on another one. */
+  #sharedDevices: readonly number[] = [];
   readonly #unsynced: string[] = [];
   readonly #spare = new SpareFiles();
   readonly #scarce = new ScarceFiles(this.#spare);
@@ -216,7 +222,9 @@ export class FsDisk implements Disk, FileTools {
 
   async syncDirectory(path: string): Promise<void> {
     if (!this.mustSync(path)) return;
-    if (!await this.syncShared()) await this.#scarce.openAside(() => this.#syncDirectory(path));
+    const isShared = this.#together !== null && this.#sharedDevices.includes(deviceOf(path));
+    if (isShared && await this.syncShared()) return;
+    await this.#scarce.openAside(() => this.#syncDirectory(path));
   }
 
   async #syncDirectory(path: string): Promise<void> {
@@ -238,6 +246,7 @@ export class FsDisk implements Disk, FileTools {
     if (process.platform !== "linux" || !paths.some((path) => this.mustSync(path))) return false;
     this.#together = new SharedFlush(() => syncFileSystems(paths));
     if (!await this.syncShared()) return false;
+    this.#sharedDevices = paths.map(deviceOf);
     this.#scarce.raiseLimit(atOnce);
     return true;
   }

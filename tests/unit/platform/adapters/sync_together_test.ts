@@ -46,3 +46,15 @@ Deno.test(
       await assert.rejects(disk.syncDirectory(`${directory}/absent`), { code: "not-found" });
     }),
 );
+
+Deno.test(
+  { name: "a directory on another file system keeps a sync of its own", ignore },
+  () =>
+    withDirectory(async (directory) => {
+      const { disk } = denoPlatform();
+      assert.equal(await disk.syncTogether!([directory], 32), true);
+      await disk.syncDirectory(directory);
+      // Linux refuses to sync /proc, which shows that it was asked.
+      await assert.rejects(disk.syncDirectory("/proc"), /sync directory.*\/proc/);
+    }),
+);
