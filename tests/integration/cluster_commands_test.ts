@@ -313,6 +313,24 @@ cluster("a drained broker has nothing left", async () => {
   await eventually(async () => assert.ok((await targets()).some((one) => one?.includes("3"))));
 });
 
+cluster("drain waits for a move away from its broker that runs already", async () => {
+  // It said that nothing was left, and "cluster remove" then took away the only copy.
+  await using nodes = await startCluster({ configs: STILL });
+  await done(nodes, "topic create orders -p 1 -r 1");
+  await done(nodes, "cluster reassign -p orders:0=3 --execute --wait");
+  const values = await fill(nodes, "orders");
+  await nodes.kill(2);
+  await eventually(async () => assert.equal((await overviewOf(nodes)).brokers[1]!.state, "fenced"));
+  await done(nodes, "cluster reassign -p orders:0=2 --execute");
+  const draining = done(nodes, "cluster drain 3").then(() => "ended");
+  const later = new Promise((resolve) => setTimeout(resolve, 1500, "waits"));
+  assert.equal(await Promise.race([draining, later]), "waits");
+  await nodes.start(2);
+  await draining;
+  await eventually(async () => assert.equal(await replicasOf(nodes, "orders"), "2"));
+  await untilValuesAre(nodes, "orders", values);
+});
+
 cluster("balance gives a new broker its share", async () => {
   await using nodes = await startCluster({ nodes: 2, configs: STILL });
   await done(nodes, "topic create orders -p 12 -r 2");

@@ -4,8 +4,10 @@ import { type BalanceFacts, balanceFacts } from "../../client/admin/balance_inpu
 import { type BalancePartition, planDrain } from "../../placement/balance_plan.ts";
 import { cordonBroker } from "../../client/admin/brokers.ts";
 import { describeCluster } from "../../client/admin/cluster.ts";
+import { listReassignments } from "../../client/admin/reassignments.ts";
 import type { Cluster } from "../../client/cluster.ts";
 import { mustSucceed } from "../../client/errors.ts";
+import type { TopicPartition } from "../../client/leaders.ts";
 import { defineCommand, type ValuesOf } from "../command.ts";
 import { resultFlags, withCluster } from "../connect.ts";
 import { type CliContext, ExitCode, tell } from "../context.ts";
@@ -13,7 +15,7 @@ import { CommandError } from "../exit.ts";
 import { argument, integer, message, toggle } from "../options.ts";
 import { counted } from "../output.ts";
 import { moveFlags } from "./flags.ts";
-import { checkBrokers, movePartitions } from "./move_partitions.ts";
+import { checkBrokers, movePartitions, waitForMoves } from "./move_partitions.ts";
 import { type Move, movesOfPlan, printMoves, tellPlan } from "./moves.ts";
 
 /** The flags that drain and remove share. */
@@ -112,6 +114,14 @@ async function setCordon(cluster: Cluster, node: number, isCordoned: boolean): P
   mustSucceed(`${action} broker ${node}`, await cordonBroker(cluster, node, isCordoned));
 }
 
+/** The moves away from a broker that have begun already. Until they end, it may have the only copy. */
+async function runningMoves(cluster: Cluster, { node, givenUp }: DrainOptions): Promise<TopicPartition[]> {
+  return (await listReassignments(cluster))
+    .filter(({ topic, partition, removing }) =>
+      removing.includes(node) && !givenUp?.has(`${topic}-${partition}`)
+    );
+}
+
 /** Each round moves replicas that arrived during the one before. If they keep coming, something else moves them. */
 const MAX_ROUNDS = 10;
 
@@ -120,8 +130,11 @@ export async function drain(cluster: Cluster, options: DrainOptions, context: Cl
   if (options.isDown !== true) await setCordon(cluster, options.node, true);
   for (let round = 0; round < MAX_ROUNDS; round++) {
     const moves = drainMoves(await balanceFacts(cluster), options);
-    if (moves.length === 0) return ExitCode.DONE;
-    const code = await movePartitions(cluster, moves, { ...options, wait: true }, context);
+    const running = moves.length === 0 ? await runningMoves(cluster, options) : [];
+    if (moves.length + running.length === 0) return ExitCode.DONE;
+    const code = running.length > 0
+      ? await waitForMoves(cluster, running, context)
+      : await movePartitions(cluster, moves, { ...options, wait: true }, context);
     if (code !== ExitCode.DONE) return code;
   }
   throw new CommandError(`replicas come back to broker ${options.node} as fast as they are moved away`);
