@@ -70,11 +70,19 @@ export function* newPartitions(
   return records;
 }
 
-/** The error in one partition's replicas, or null. With a replication factor, all partitions must have it. */
+/** What a partition's chosen replicas are held against. */
+interface AssignmentRules {
+  /** The number of replicas that the other partitions have. */
+  readonly replicationFactor?: number;
+  /** The replicas that the partition has now. Unlike in Kafka they may stay on a cordoned broker (KIP-1066). */
+  readonly current?: readonly number[];
+}
+
+/** The error in one partition's replicas, or null. */
 export function assignmentProblem(
   view: ClusterView,
   replicas: readonly number[],
-  replicationFactor?: number,
+  { replicationFactor, current = [] }: AssignmentRules,
 ): Refusal | null {
   const refuseAssignment = (why: string) =>
     refuse(ErrorCode.INVALID_REPLICA_ASSIGNMENT, `The manual partition assignment includes ${why}`);
@@ -83,8 +91,10 @@ export function assignmentProblem(
   for (const id of replicas) {
     if (seen.has(id)) return refuseAssignment(`the broker ${id} more than once.`);
     seen.add(id);
-    if (!view.image.brokers.has(id as NodeId)) {
-      return refuseAssignment(`broker ${id}, but no such broker is registered.`);
+    const broker = view.image.brokers.get(id as NodeId);
+    if (broker === undefined) return refuseAssignment(`broker ${id}, but no such broker is registered.`);
+    if (isCordoned(broker) && !current.includes(id)) {
+      return refuseAssignment(`broker ${id}, but all its log directories are cordoned.`);
     }
   }
   if (replicationFactor !== undefined && replicas.length !== replicationFactor) {

@@ -177,7 +177,9 @@ function assignedReplicas(view: ClusterView, topic: TopicRequest): readonly (rea
       const message = "partitions should be a consecutive 0-based integer sequence";
       return refuse(ErrorCode.INVALID_REPLICA_ASSIGNMENT, message);
     }
-    const problem = assignmentProblem(view, brokerIds, topic.assignments[0]!.brokerIds.length);
+    const problem = assignmentProblem(view, brokerIds, {
+      replicationFactor: topic.assignments[0]!.brokerIds.length,
+    });
     if (problem !== null) return problem;
     replicas[partitionIndex] = brokerIds as NodeId[];
   }

@@ -103,7 +103,7 @@ function assigned(
   }
   const replicationFactor = topic.partitions[0]!.replicas.length;
   for (const { brokerIds } of assignments) {
-    const problem = assignmentProblem(view, brokerIds, replicationFactor);
+    const problem = assignmentProblem(view, brokerIds, { replicationFactor });
     if (problem !== null) return problem;
   }
   return assignments.map(({ brokerIds }) => brokerIds as NodeId[]);

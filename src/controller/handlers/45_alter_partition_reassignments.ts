@@ -77,7 +77,7 @@ function reassignment(
   replicas: readonly NodeId[],
   mayGrow: boolean,
 ): PartitionTarget | Refusal {
-  const problem = assignmentProblem(view, replicas);
+  const problem = assignmentProblem(view, replicas, { current: partition.replicas });
   if (problem !== null) return problem;
   const before = isReassigning(partition) ? cancelReassignment(partition).replicas! : partition.replicas;
   if (!mayGrow && replicas.length !== before.length) {

@@ -1,10 +1,12 @@
 /**
  * UnregisterBroker (64), version 0: removes the registration of a broker, whose replicas stay offline (KIP-631). It
- * may register again when it starts, unless the request excludes it.
+ * may register again when it starts, unless the request excludes it. A broker is not excluded while it has a replica
+ * of a partition with a leader: one may have come after its drain.
  */
 
 import type { NodeId } from "../../core/ids.ts";
 import { ErrorCode } from "../../protocol/error_codes.ts";
+import type { MetadataImage } from "../../metadata/image.ts";
 import { keepOut } from "../../metadata/removed_nodes.ts";
 import { unregisterBroker as api } from "../../protocol/messages/64_unregister_broker.ts";
 import { ClusterRight } from "../../security/acl/rights.ts";
@@ -20,6 +22,10 @@ export function unregisterBrokerHandler(controller: ControllerContext): Handler 
       const broker = image.brokers.get(id);
       const kept = staysOut ? [keepOut(id)] : [];
       if (broker !== undefined) {
+        const held = staysOut ? ledPartitionOn(image, id) : null;
+        if (held !== null) {
+          return refuse(ErrorCode.INVALID_REPLICA_ASSIGNMENT, `Broker ${id} still has a replica of ${held}.`);
+        }
         return { records: [...kept, ...unregisterBroker(view, broker)], result: null };
       }
       if (staysOut && image.controllers.has(id)) return { records: kept, result: null };
@@ -29,4 +35,13 @@ export function unregisterBrokerHandler(controller: ControllerContext): Handler 
     if (!isRefusal(outcome)) controller.heartbeats.remove(id);
     return errorOf(outcome);
   }, { needs: controller.access.onCluster(ClusterRight.ALTER) });
+}
+
+/** The name of a partition that has a leader, and a replica on the broker; null when there is none. */
+function ledPartitionOn({ topics }: MetadataImage, id: NodeId): string | null {
+  for (const { name, partitions } of topics.byName.values()) {
+    const index = partitions.findIndex(({ leader, replicas }) => leader >= 0 && replicas.includes(id));
+    if (index >= 0) return `${name}-${index}`;
+  }
+  return null;
 }

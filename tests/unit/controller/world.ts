@@ -164,6 +164,7 @@ export class World {
       readonly wantShutDown?: boolean;
       readonly offset?: number;
       readonly slowLogDirs?: readonly Uuid[];
+      readonly isCordoned?: boolean;
     } = {},
   ) {
     const { wantFence = false, wantShutDown = false } = options;
@@ -177,6 +178,7 @@ export class World {
         wantFence,
         wantShutDown,
         slowLogDirs: options.slowLogDirs ?? [],
+        cordonedLogDirs: options.isCordoned === true ? [this.#directoryOf(id)] : [],
       },
       brokerHeartbeat.request.versions.max,
       `broker ${id}`,
