@@ -7,6 +7,7 @@ import { describeCluster } from "../../client/admin/cluster.ts";
 import { listReassignments } from "../../client/admin/reassignments.ts";
 import type { Cluster } from "../../client/cluster.ts";
 import { mustSucceed } from "../../client/errors.ts";
+import { keyOf } from "../../client/group/topic_partitions.ts";
 import type { TopicPartition } from "../../client/leaders.ts";
 import { defineCommand, type ValuesOf } from "../command.ts";
 import { resultFlags, withCluster } from "../connect.ts";
@@ -79,7 +80,7 @@ export function drainMoves(facts: BalanceFacts, options: Omit<DrainOptions, "thr
   const partitions = facts.partitions.filter((one) => !givenUp.has(nameOf(one)))
     .map((one) => ({ ...one, isFixed: false }));
   const moves = movesOfPlan(planDrain({ ...facts, partitions }, node));
-  const moved = new Set(moves.map((one) => `${one.topic}-${one.partition}`));
+  const moved = new Set(moves.map(keyOf));
   const stuck = partitions.filter((one) => one.replicas.includes(node) && !moved.has(nameOf(one)));
   const isOnly = ({ replicas }: BalancePartition) => replicas.length === 1;
   const blocking = fewerReplicas ? stuck.filter(isOnly) : stuck;
@@ -117,9 +118,7 @@ async function setCordon(cluster: Cluster, node: number, isCordoned: boolean): P
 /** The moves away from a broker that have begun already. Until they end, it may have the only copy. */
 async function runningMoves(cluster: Cluster, { node, givenUp }: DrainOptions): Promise<TopicPartition[]> {
   return (await listReassignments(cluster))
-    .filter(({ topic, partition, removing }) =>
-      removing.includes(node) && !givenUp?.has(`${topic}-${partition}`)
-    );
+    .filter((move) => move.removing.includes(node) && !givenUp?.has(keyOf(move)));
 }
 
 /** Each round moves replicas that arrived during the one before. If they keep coming, something else moves them. */
@@ -130,11 +129,14 @@ export async function drain(cluster: Cluster, options: DrainOptions, context: Cl
   if (options.isDown !== true) await setCordon(cluster, options.node, true);
   for (let round = 0; round < MAX_ROUNDS; round++) {
     const moves = drainMoves(await balanceFacts(cluster), options);
-    const running = moves.length === 0 ? await runningMoves(cluster, options) : [];
-    if (moves.length + running.length === 0) return ExitCode.DONE;
-    const code = running.length > 0
-      ? await waitForMoves(cluster, running, context)
-      : await movePartitions(cluster, moves, { ...options, wait: true }, context);
+    let code: number;
+    if (moves.length > 0) {
+      code = await movePartitions(cluster, moves, { ...options, wait: true }, context);
+    } else {
+      const running = await runningMoves(cluster, options);
+      if (running.length === 0) return ExitCode.DONE;
+      code = await waitForMoves(cluster, running, context);
+    }
     if (code !== ExitCode.DONE) return code;
   }
   throw new CommandError(`replicas come back to broker ${options.node} as fast as they are moved away`);

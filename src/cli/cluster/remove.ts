@@ -78,14 +78,14 @@ export async function takeOut(
   // Another node may get the number one day.
   if (broker?.isFenced === false) await cordonBroker(cluster, node, false);
   const removed = await removeNode(cluster, node);
-  // Kafka forgets brokers only, and the answer to a first request that has removed it may have been lost.
-  const isGone = removed.errorCode === ErrorCode.BROKER_ID_NOT_REGISTERED;
   if (removed.errorCode === ErrorCode.INVALID_REPLICA_ASSIGNMENT) {
     throw new CommandError([
       `node ${node} got a replica while it was emptied: ${removed.errorMessage}`,
       "Run the command again.",
     ]);
   }
+  // Kafka forgets brokers only, and the answer to a first request that has removed it may have been lost.
+  const isGone = removed.errorCode === ErrorCode.BROKER_ID_NOT_REGISTERED;
   if (!isGone) mustSucceed(`remove node ${node}`, removed);
   const hint =
     `It does not come back by itself, only after "sluice cluster remove ${node} --cancel" or with --join.`;
