@@ -40,6 +40,7 @@ function denoCompile({ output, target }: Build): Promise<Ran> {
  * Bytecode halves the start-up time. What is imported later (`--splitting`) costs an idle broker no memory. Functions
  * are compiled to machine code after three times as many calls as by default: most of what is called often while
  * starting is not called after that. A broker must not take settings from a .env or bunfig.toml where it is started.
+ * Native addons of stream programs are loaded from their packages, which needs package.json.
  */
 function bunBuild({ output, target }: Build, more: readonly string[] = []): Promise<Ran> {
   const [command, ...first] = bunCommand();
@@ -48,7 +49,7 @@ function bunBuild({ output, target }: Build, more: readonly string[] = []): Prom
     ...["build", "main.ts", "--compile", "--outfile", output],
     ...(target === null ? [] : [`--target=${TARGETS[target].bun}`]),
     ...["--minify", "--bytecode", "--format=esm", "--splitting", "--compile-jit-policy=3"],
-    ...["--no-compile-autoload-dotenv", "--no-compile-autoload-bunfig"],
+    ...["--no-compile-autoload-dotenv", "--no-compile-autoload-bunfig", "--compile-autoload-package-json"],
     ...more,
   ]);
 }

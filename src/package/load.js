@@ -8,8 +8,8 @@ import { bundleFolder } from "./bundle.js";
 
 let isHooked = false;
 
-/** Makes Node take TypeScript anywhere, and find `sluice/stream` from anywhere. */
-export async function hookModules() {
+/** Makes Node take TypeScript anywhere. */
+async function hookModules() {
   if (isHooked || "Deno" in globalThis) return;
   isHooked = true;
   // Node 20 has only hooks that run in a thread of their own.

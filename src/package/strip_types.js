@@ -1,16 +1,8 @@
-/**
- * Hooks for Node: types become spaces, so that the lines of errors stay right, and pages of the manual text. Programs of
- * users find `sluice/stream` wherever they are.
- */
+/** Hooks for Node: types become spaces, so that the lines of errors stay right, and pages of the manual text. */
 
 import { readFileSync } from "node:fs";
 import { fileURLToPath } from "node:url";
 import swc from "@swc/wasm-typescript";
-
-export function resolve(specifier, context, nextResolve) {
-  if (specifier !== "sluice/stream") return nextResolve(specifier, context);
-  return { url: new URL("./stream.js", import.meta.url).href, shortCircuit: true };
-}
 
 /** Enums and the like are more than types: they need other code, whose lines may move. */
 function translated(text, url) {

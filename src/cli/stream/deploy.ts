@@ -2,8 +2,7 @@
 
 import { join } from "node:path";
 import type { Cluster } from "../../client/cluster.ts";
-import { messageOf, UsageError } from "../../core/errors.ts";
-import { bundleUserCode } from "../../platform/adapters/user_bundle.ts";
+import { UsageError } from "../../core/errors.ts";
 import { PROGRAMS_TOPIC } from "../../protocol/records/stream_programs.ts";
 import { deployment, type ProgramFlags } from "../../stream/deploy/programs.ts";
 import { MAX_PROGRAM_BYTES, ProgramsReader, storePrograms } from "../../stream/deploy/topic.ts";
@@ -12,7 +11,7 @@ import { withCluster } from "../connect.ts";
 import { type CliContext, tell } from "../context.ts";
 import { CommandError } from "../exit.ts";
 import type { DeployOptions } from "./deploy_command.ts";
-import { checkFile, loadProgram } from "./load_program.ts";
+import { loadProgram, programText } from "./load_program.ts";
 import { applicationIdOf } from "./run.ts";
 
 /** How long to wait for the first broker, in milliseconds. */
@@ -25,7 +24,7 @@ const TOPIC_INTERVAL_MS = 100;
 export async function deployProgram(options: DeployOptions, context: CliContext): Promise<void> {
   const { file } = options;
   const name = applicationIdOf(options.name, file, "--name");
-  const text = await bundleOf(file, context);
+  const text = await programText(file, context);
   const bytes = new TextEncoder().encode(text).length;
   if (bytes > MAX_PROGRAM_BYTES) {
     throw new UsageError(
@@ -37,15 +36,6 @@ export async function deployProgram(options: DeployOptions, context: CliContext)
     const version = await storePrograms(cluster, deployment(name, text, flagsOf(options)));
     await untilStarted(cluster, { name, version }, context);
   });
-}
-
-async function bundleOf(file: string, { process, platform }: CliContext): Promise<string> {
-  checkFile(file, platform);
-  try {
-    return await bundleUserCode(process.absolutePath(file), { provided: "sluice/stream" });
-  } catch (error) {
-    throw new CommandError(messageOf(error).split("\n"));
-  }
 }
 
 /** Runs what declares the streams once, so that most errors show before anything is deployed. */

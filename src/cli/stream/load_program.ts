@@ -1,47 +1,58 @@
-/** Loads a user's file that declares streams. */
+/** Loads a user's file that declares streams, in the same way for `run`, `test` and `deploy`. */
 
 import { messageOf, UsageError } from "../../core/errors.ts";
 import { savedText } from "../../core/text_file.ts";
-import { importUserCode } from "../../platform/adapters/user_code.ts";
+import { bundleUserCode } from "../../platform/adapters/user_bundle.ts";
+import { compileUserCode, userCalls } from "../../platform/adapters/user_code.ts";
 import * as library from "../../stream/index.ts";
-import type { Platform } from "../../platform/platform.ts";
 import { declared, type Program } from "../../stream/program.ts";
 import type { CliContext } from "../context.ts";
 import { CommandError } from "../exit.ts";
 
-/** Throws {@link UsageError} when the file is missing, or when its letters would be misread. */
-export function checkFile(file: string, { disk }: Pick<Platform, "disk">): void {
+const LIBRARY = "sluice/stream";
+
+/** Throws {@link UsageError} when the file is missing or its letters would be misread, and else as `bundle` fails. */
+async function bundled<T>(
+  file: string,
+  { platform: { disk }, process }: CliContext,
+  bundle: (path: string) => Promise<T>,
+): Promise<T> {
   if (!disk.exists(file)) throw new UsageError(`"${file}": there is no such file`);
   savedText(file, disk.readFile(file));
+  try {
+    return await bundle(process.absolutePath(file));
+  } catch (error) {
+    throw new CommandError(messageOf(error).split("\n"));
+  }
 }
 
-/** Errors of Bun's compiler say where they are. */
-interface Placed {
-  readonly position?: { readonly line: number; readonly column: number } | null;
+/** The file and all that it imports as one module for other machines. It imports only the library and the runtime. */
+export async function programText(file: string, context: CliContext): Promise<string> {
+  const options = { provided: LIBRARY, providedText: null };
+  return (await bundled(file, context, (path) => bundleUserCode(path, options))).code;
 }
 
 /**
  * What the file declares. Throws `UsageError` when it is missing or declares nothing, and `CommandError` when it fails.
- * `code` is the file to import in its place, such as its bundle.
+ * `code` is the file to import in its place, such as one with its {@link programText}.
  */
-export async function loadProgram(file: string, { platform }: CliContext, code = file): Promise<Program> {
-  checkFile(file, platform);
+export async function loadProgram(file: string, context: CliContext, code = file): Promise<Program> {
+  const run = await bundled(
+    code,
+    context,
+    (path) => compileUserCode(path, { name: LIBRARY, exports: library }),
+  );
   let program: Program;
   try {
-    program = await declared(() => importUserCode(code, { name: "sluice/stream", exports: library }));
+    program = await declared(run);
   } catch (error) {
-    const [reason] = messageOf(error).split("\n");
     throw new CommandError([
-      `${file}${lineOf(error)}: ${reason}`,
-      ...callsIn(error),
-      // Node keeps the imports of types that are not marked.
-      ...(/does not provide an export named/.test(reason!)
-        ? ["Types are imported as in import { stream, type KStream }."]
-        : []),
+      `${file}: ${messageOf(error).split("\n")[0]}`,
+      ...(code === file ? callsIn(error) : []),
     ]);
   }
   if (program.nodes.length > 0) return program;
-  throw new UsageError(`"${file}" declares no stream; wanted a file that calls stream() of "sluice/stream"`);
+  throw new UsageError(`"${file}" declares no stream; wanted a file that calls stream() of "${LIBRARY}"`);
 }
 
 /**
@@ -52,24 +63,7 @@ export function placed(error: unknown): unknown {
   return calls.length === 0 ? error : new CommandError([messageOf(error).split("\n")[0]!, ...calls]);
 }
 
-function lineOf(error: unknown): string {
-  const { position } = (typeof error === "object" ? error ?? {} : {}) as Placed;
-  return position ? `:${position.line}:${position.column}` : "";
-}
-
-/** The folder of the sources; null in an executable or a package, whose own files have names that nothing else has. */
-const sources = /^file:\/\/(.*\/)src\/cli\/stream\/load_program\.ts$/.exec(import.meta.url)?.[1] ?? null;
-
-function isOwnCall(line: string): boolean {
-  if (/[/\\]\$bunfs|~BUN|node:|internal:|ext:|\.mjs:|\/src\/package\/strip_types\.js:/.test(line)) {
-    return true;
-  }
-  return sources !== null && (line.includes(`${sources}src/`) || line.includes(`${sources}main.ts`));
-}
-
 /** The lines of a stack in files of the user, innermost first. */
 export function callsIn(error: unknown): string[] {
-  const stack = error instanceof Error ? error.stack ?? "" : "";
-  const calls = stack.split("\n").filter((line) => /^\s+at .*(?:file:\/\/|\/)/.test(line));
-  return calls.filter((line) => !isOwnCall(line)).slice(0, 3).map((line) => `  ${line.trim()}`);
+  return userCalls(error instanceof Error ? error.stack ?? "" : "").slice(0, 3).map((call) => `  ${call}`);
 }

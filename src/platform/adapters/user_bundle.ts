@@ -1,87 +1,155 @@
-/** Makes one JavaScript text of a user's file and what it imports. */
+/**
+ * Makes one JavaScript module of a user's file and what it imports. Imports resolve as in an editor: packages by `main`
+ * or `exports`, files without an ending, and the `paths` of tsconfig.json. Bun has a bundler; Deno and Node use Rolldown.
+ */
 
-import { UsageError } from "../../core/errors.ts";
+import { readFileSync } from "node:fs";
+import { dirname, resolve } from "node:path";
+import process from "node:process";
+import { stripVTControlCharacters } from "node:util";
+import type * as Rolldown from "rolldown";
+import { messageOf, UsageError } from "../../core/errors.ts";
+import { savedText } from "../../core/text_file.ts";
+import { CODE_FILE, moduleText, runtimeName } from "./user_modules.ts";
 
-interface BundleOptions {
-  /** A module that the program has and that stays an import. */
+export interface BundleOptions {
+  /** The name of a module that Sluice provides. */
   readonly provided: string;
+  /** The source of that module. With null it stays an import, and the bundle is for other machines. */
+  readonly providedText: string | null;
 }
 
-/** What of Bun makes bundles, in its executables, too. */
+export interface UserBundle {
+  readonly code: string;
+  /** The source map, as JSON. */
+  readonly map: string;
+  /** The folder from which the map names its sources. */
+  readonly folder: string;
+}
+
+/** Throws {@link UsageError} with the place of a syntax error or of an import that cannot be resolved. */
+export function bundleUserCode(path: string, options: BundleOptions): Promise<UserBundle> {
+  const { Bun: bun } = globalThis as { readonly Bun?: BunBundler };
+  return bun === undefined ? bundleByRolldown(path, options) : bundleByBun(bun, path, options);
+}
+
+function unresolved(specifier: string): string {
+  const advice = /^[./#]/.test(specifier) ? "" : "; is the package installed?";
+  return `cannot resolve the import "${specifier}"${advice}`;
+}
+
 interface BunBundler {
   build(options: object): Promise<{
     readonly success: boolean;
     readonly logs: readonly BunMessage[];
-    readonly outputs: readonly { text(): Promise<string> }[];
+    readonly outputs: readonly { readonly kind: string; readonly path: string; text(): Promise<string> }[];
   }>;
 }
 
 interface BunMessage {
+  readonly level: string;
   readonly message: string;
+  readonly specifier?: string;
   readonly position: { readonly file: string; readonly line: number; readonly column: number } | null;
 }
 
-interface Rolldown {
-  rolldown(options: object): Promise<{
-    generate(options: object): Promise<{ readonly output: readonly { readonly code?: string }[] }>;
-    close(): Promise<void>;
-  }>;
+type BunHook = (filter: object, handle: (module: { readonly path: string }) => object | undefined) => void;
+
+async function bundleByBun(bun: BunBundler, path: string, options: BundleOptions): Promise<UserBundle> {
+  const { provided, providedText } = options;
+  const isPortable = providedText === null;
+  const setup = (build: { readonly onResolve: BunHook; readonly onLoad: BunHook }) => {
+    build.onResolve({ filter: new RegExp(`^(${provided}$|(npm|jsr):)`) }, ({ path }) => {
+      return path === provided && !isPortable ? { path, namespace: "provided" } : { path, external: true };
+    });
+    build.onLoad({ filter: /./, namespace: "provided" }, () => ({ contents: providedText, loader: "js" }));
+    build.onLoad({ filter: CODE_FILE, namespace: "file" }, ({ path }) => {
+      return { contents: moduleText(path, { isPortable }), ...(path.endsWith(".node") && { loader: "js" }) };
+    });
+  };
+  const { success, logs, outputs } = await bun.build({
+    entrypoints: [path],
+    target: "node",
+    format: "esm",
+    sourcemap: "external",
+    plugins: [{ name: "sluice", setup }],
+    throw: false,
+  });
+  if (!success) {
+    const { position, specifier, message } = logs.find(({ level }) => level === "error")!;
+    const place = position === null || position.line < 1
+      ? path
+      : `${position.file}:${position.line}:${position.column}`;
+    throw new UsageError(`${place}: ${specifier === undefined ? message : unresolved(specifier)}`);
+  }
+  const asset = outputs.find(({ kind }) => kind === "asset");
+  if (asset !== undefined) {
+    throw new UsageError(
+      `${path}: cannot import ${asset.path}; expected JavaScript, TypeScript, JSON or text`,
+    );
+  }
+  const text = (wanted: string) => outputs.find(({ kind }) => kind === wanted)!.text();
+  return { code: await text("entry-point"), map: await text("sourcemap"), folder: process.cwd() };
 }
 
-/** Set by the package for Node, which finds its libraries from there. */
+/** Set by the package and by Deno's executable, which each know where their Rolldown is. */
 const loader = Symbol.for("sluice.loadBundler");
 
-/** Throws {@link UsageError} when something that the file imports is missing or is no code. */
-export async function bundleUserCode(path: string, { provided }: BundleOptions): Promise<string> {
-  const { Bun: bun } = globalThis as { readonly Bun?: BunBundler };
-  const texts = bun === undefined
-    ? await bundleByRolldown(path, provided)
-    : await bundleByBun(bun, path, provided);
-  const [text] = texts;
-  if (texts.length === 1 && text !== undefined) return text;
-  throw new UsageError(
-    `"${path}" imports files that are no code; wanted JavaScript, TypeScript, JSON or text`,
+function loadRolldown(): Promise<typeof Rolldown> {
+  const { [loader]: load } = globalThis as { readonly [loader]?: () => Promise<typeof Rolldown> };
+  // A variable keeps it out of Bun's executable.
+  const name = "rolldown";
+  return load === undefined ? import(name) : load();
+}
+
+function rolldownPlugin({ provided, providedText }: BundleOptions): Rolldown.Plugin {
+  const isPortable = providedText === null;
+  return {
+    name: "sluice",
+    resolveId(specifier) {
+      if (specifier === provided) return isPortable ? { id: provided, external: true } : `\0${provided}`;
+      const id = runtimeName(specifier);
+      return id === null ? null : { id, external: true };
+    },
+    load(id) {
+      if (id === `\0${provided}`) return providedText;
+      if (id.startsWith("\0") || id.endsWith(".json")) return null;
+      if (!CODE_FILE.test(id)) {
+        return { code: savedText(id, new Uint8Array(readFileSync(id))), moduleType: "text" };
+      }
+      return { code: moduleText(id, { isPortable }), ...(id.endsWith(".node") && { moduleType: "js" }) };
+    },
+  };
+}
+
+/** The place and the first line of a message of Rolldown, which goes on with a drawing of the source. */
+function rolldownError({ code, id, loc, exporter, message }: Rolldown.RolldownLog, path: string): UsageError {
+  const file = resolve(dirname(path), id ?? path);
+  const place = loc === undefined ? file : `${file}:${loc.line}:${loc.column + 1}`;
+  const reason = stripVTControlCharacters(message).split("\n")[0]!.replace(/^\[\w+\] (Error: )?/, "");
+  return new UsageError(
+    `${place}: ${code === "UNRESOLVED_IMPORT" && exporter ? unresolved(exporter) : reason}`,
   );
 }
 
-async function bundleByBun(
-  bun: BunBundler,
-  path: string,
-  provided: string,
-): Promise<readonly (string | undefined)[]> {
-  const options = { entrypoints: [path], target: "node", format: "esm", external: [provided], throw: false };
-  const { success, logs, outputs } = await bun.build(options);
-  if (success) return await Promise.all(outputs.map((output) => output.text()));
-  const [first] = logs;
-  const position = first?.position ?? null;
-  const place = position === null ? path : `${position.file}:${position.line}:${position.column}`;
-  const message = first?.message ?? "it cannot be bundled";
-  // Packages come from npm, and few users have Bun.
-  throw new UsageError(`${place}: ${message.replace('"bun install"', '"npm install"')}`);
-}
-
-async function bundleByRolldown(path: string, provided: string): Promise<readonly (string | undefined)[]> {
-  const { [loader]: load } = globalThis as { readonly [loader]?: () => Promise<Rolldown> };
-  // An executable must not contain it because it is named here.
-  const name = "rolldown";
-  try {
-    const { rolldown } = load === undefined ? await import(name) as Rolldown : await load();
-    const input = {
-      input: path,
-      platform: "node",
-      external: [provided],
-      tsconfig: false,
-      logLevel: "silent",
-    };
-    const bundle = await rolldown(input);
-    const { output } = await bundle.generate({ format: "esm", codeSplitting: false });
-    await bundle.close();
-    return output.map(({ code }) => code);
-  } catch (error) {
-    const reason = error instanceof Error ? error.message : String(error);
-    // The first line should say what is wrong.
-    throw new UsageError(
-      `"${path}" cannot be bundled: ${reason.replace(/^Build failed with \d+ errors?:\s+/, "")}`,
-    );
-  }
+async function bundleByRolldown(path: string, options: BundleOptions): Promise<UserBundle> {
+  const { build } = await loadRolldown();
+  const folder = dirname(path);
+  const missing: Rolldown.RolldownLog[] = [];
+  const { output: [{ code, map, imports }] } = await build({
+    input: path,
+    cwd: folder,
+    platform: "node",
+    tsconfig: true,
+    plugins: [rolldownPlugin(options)],
+    onLog: (_, log) => void (log.code === "UNRESOLVED_IMPORT" && missing.push(log)),
+    write: false,
+    output: { dir: folder, format: "esm", codeSplitting: false, sourcemap: "hidden" },
+  }).catch((error: { readonly errors?: readonly Rolldown.RolldownLog[] }) => {
+    throw rolldownError(error.errors?.[0] ?? { message: messageOf(error) }, path);
+  });
+  // A missing package is no error until it is needed: many packages try to require an optional one.
+  const needed = missing.find(({ exporter }) => imports.includes(exporter ?? ""));
+  if (needed !== undefined) throw rolldownError(needed, path);
+  return { code, map: map!.toString(), folder };
 }

@@ -1,7 +1,6 @@
 /** Programs run in a test and by `sluice stream test`, without a broker. */
 
 import assert from "node:assert/strict";
-import { callsIn } from "../../../src/cli/stream/load_program.ts";
 import { stream, table, testStream } from "../../../src/stream/index.ts";
 import { runCommand } from "../../harness/command.ts";
 
@@ -94,15 +93,6 @@ Deno.test("a program that imports what is not there is told how types are import
   Deno.writeTextFileSync(file, 'import { KStream } from "sluice/stream"; console.log(KStream);');
   const { stderr } = await runCommand(["stream", "test", file], { input: "" });
   assert.match(stderr, /app\.ts: .* named 'KStream'[^]*\nTypes are .* import { stream, type KStream }/);
-});
-
-Deno.test("what runtimes and their tools run is no place in a program", () => {
-  const error = new Error("unexpected end");
-  error.stack = `Error: unexpected end
-    at translated (file:///app/node_modules/sluice/src/package/strip_types.js:23:13)
-    at <anonymous> (internal:fs/streams:387:11)
-    at file:///app/orders.ts:2:13`;
-  assert.deepEqual(callsIn(error), ["  at file:///app/orders.ts:2:13"]);
 });
 
 Deno.test("sluice stream test prints records of topics that begin with test", async () => {
