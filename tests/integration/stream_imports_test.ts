@@ -85,7 +85,7 @@ for (const [runtime, [program, ...before]] of Object.entries({ ...programs, ...e
         [
           "run",
           "missing.ts",
-          /: missing\.ts:2:\d+: cannot resolve the import "absent"; is the package installed/,
+          /: missing\.ts:2:\d+: Could not resolve "absent"; is the package installed/,
         ],
         ["test", "broken.ts", /: lib\/broken\.ts:2:10: Unexpected/],
         ["test", "latin.ts", /lib\/latin\.ts is neither UTF-8 nor UTF-16/],

@@ -22,7 +22,12 @@ async function bundled<T>(
   try {
     return await bundle(process.absolutePath(file));
   } catch (error) {
-    throw new CommandError(messageOf(error).split("\n"));
+    const reason = messageOf(error);
+    const isNoValue = /is not exported by|No matching export/.test(reason);
+    throw new CommandError([
+      reason,
+      ...(isNoValue ? ["Types are imported as in import { stream, type KStream }."] : []),
+    ]);
   }
 }
 

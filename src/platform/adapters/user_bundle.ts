@@ -35,7 +35,7 @@ export function bundleUserCode(path: string, options: BundleOptions): Promise<Us
 
 function unresolved(specifier: string): string {
   const advice = /^[./#]/.test(specifier) ? "" : "; is the package installed?";
-  return `cannot resolve the import "${specifier}"${advice}`;
+  return `Could not resolve "${specifier}"${advice}`;
 }
 
 interface BunBundler {
@@ -107,12 +107,12 @@ function rolldownPlugin({ provided, providedText }: BundleOptions): Rolldown.Plu
   return {
     name: "sluice",
     resolveId(specifier) {
-      if (specifier === provided) return isPortable ? { id: provided, external: true } : `\0${provided}`;
+      if (specifier === provided) return { id: provided, external: isPortable };
       const id = runtimeName(specifier);
       return id === null ? null : { id, external: true };
     },
     load(id) {
-      if (id === `\0${provided}`) return providedText;
+      if (id === provided) return providedText;
       if (id.startsWith("\0") || id.endsWith(".json")) return null;
       if (!CODE_FILE.test(id)) {
         return { code: savedText(id, new Uint8Array(readFileSync(id))), moduleType: "text" };

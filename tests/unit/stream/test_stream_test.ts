@@ -92,7 +92,10 @@ Deno.test("a program that imports what is not there is told how types are import
   const file = `${Deno.makeTempDirSync()}/app.ts`;
   Deno.writeTextFileSync(file, 'import { KStream } from "sluice/stream"; console.log(KStream);');
   const { stderr } = await runCommand(["stream", "test", file], { input: "" });
-  assert.match(stderr, /app\.ts: .* named 'KStream'[^]*\nTypes are .* import { stream, type KStream }/);
+  assert.match(
+    stderr,
+    /app\.ts:1:10: "KStream" is not exported by "sluice\/stream".*\nTypes are .* import { stream, type KStream }/,
+  );
 });
 
 Deno.test("sluice stream test prints records of topics that begin with test", async () => {
