@@ -14,7 +14,7 @@ export const storeFlags = {
   })),
   set: multiple(option("--set", pair, {
     description:
-      message`Set a config for the way to the bucket, such as remote.storage.endpoint=https://HOST. May be repeated. Credentials come from where brokers have them: AWS_ variables or ~/.aws/credentials.`,
+      message`Set a config for the way to the bucket, such as remote.storage.endpoint=https://HOST. May be repeated. Credentials come from where brokers have them: AWS_ variables or the profiles in ~/.aws.`,
   })),
 };
 

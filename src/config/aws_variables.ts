@@ -10,6 +10,8 @@ const variables: readonly (readonly [BrokerConfigName, readonly string[]])[] = [
   ["remote.storage.secret.access.key", ["AWS_SECRET_ACCESS_KEY"]],
   ["remote.storage.session.token", ["AWS_SESSION_TOKEN"]],
   ["remote.storage.credentials.file", ["AWS_SHARED_CREDENTIALS_FILE"]],
+  ["remote.storage.config.file", ["AWS_CONFIG_FILE"]],
+  ["remote.storage.ca.file", ["AWS_CA_BUNDLE"]],
   ["remote.storage.profile", ["AWS_PROFILE"]],
   ["remote.storage.role.arn", ["AWS_ROLE_ARN"]],
   ["remote.storage.role.session.name", ["AWS_ROLE_SESSION_NAME"]],
@@ -32,7 +34,10 @@ export function awsSettings(
   const valueOf = (variable: string) => environment[variable] || undefined;
   const settings = new Map<BrokerConfigName, string>();
   const home = valueOf("HOME") ?? valueOf("USERPROFILE");
-  if (home !== undefined) settings.set("remote.storage.credentials.file", `${home}/.aws/credentials`);
+  if (home !== undefined) {
+    settings.set("remote.storage.credentials.file", `${home}/.aws/credentials`);
+    settings.set("remote.storage.config.file", `${home}/.aws/config`);
+  }
   const mode = valueOf("AWS_EC2_METADATA_SERVICE_ENDPOINT_MODE")?.toLowerCase();
   settings.set(
     "remote.storage.instance.metadata.endpoint",

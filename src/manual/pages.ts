@@ -33,6 +33,11 @@ export const manualPages: readonly ManualPage[] = [
     load: () => import("./remote-storage.md", { with: { type: "text" } }),
   },
   {
+    name: "buckets",
+    brief: "Credentials, S3 services, Object Lock and proxies",
+    load: () => import("./buckets.md", { with: { type: "text" } }),
+  },
+  {
     name: "security",
     brief: "TLS, logins, permissions and quotas",
     load: () => import("./security.md", { with: { type: "text" } }),

@@ -5,7 +5,6 @@ import type { BrokerConfig } from "../config/broker_config.ts";
 import { UsageError } from "../core/errors.ts";
 import { VERSION } from "../core/version.ts";
 import { LogManager } from "../log/log_manager.ts";
-import type { Platform } from "../platform/platform.ts";
 import { registryWithApiVersions } from "../server/api_versions.ts";
 import type { Registry } from "../server/registry.ts";
 import type { Server } from "../server/server.ts";
@@ -37,7 +36,7 @@ interface RemoteStorage {
 
 /** Only a node that has remote storage loads it. */
 async function remoteStorageOf(
-  platform: Platform,
+  { platform, logger }: NodeContext,
   { config, metas, directories }: BrokerPlace,
 ): Promise<RemoteStorage | null> {
   const url = config.get("remote.storage.url");
@@ -55,8 +54,8 @@ async function remoteStorageOf(
     import("../broker/tiering/tiering.ts"),
     import("./backup/store_backup.ts"),
   ]);
-  const opened = await openStore({ url, ...storeSettings(config) }, platform);
   const isReadOnly = config.get("remote.storage.read.only");
+  const opened = await openStore({ url, ...storeSettings(config) }, platform, isReadOnly ? null : logger);
   const store = isReadOnly
     ? new (await import("../tier/read_only_store.ts")).ReadOnlyStore(opened)
     : new MarkedStore({ store: opened, url, clusterId: metas.metadata.clusterId, note });
@@ -106,7 +105,7 @@ export class BrokerPart {
     );
     reports.onOpened();
     context.onFailure(async () => void await logs.close());
-    const remote = context.options.tiering === undefined ? await remoteStorageOf(platform, place) : null;
+    const remote = context.options.tiering === undefined ? await remoteStorageOf(context, place) : null;
     const broker = new Broker({
       nodeId: metas.metadata.nodeId,
       clusterId: metas.metadata.clusterId,

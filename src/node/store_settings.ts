@@ -5,7 +5,6 @@ import { UsageError } from "../core/errors.ts";
 import type { SegmentFormat } from "../tier/encoding/encoded_store.ts";
 import type { KeyPairTexts } from "../tier/encoding/key_ring.ts";
 import type { StoreSettings } from "../tier/open_store.ts";
-import { amazonUrl, DEFAULT_REGION } from "../tier/s3/amazon.ts";
 import type { CredentialSources } from "../tier/s3/credentials.ts";
 
 export function storeSettings(config: BrokerConfig): Omit<StoreSettings, "url"> {
@@ -13,6 +12,7 @@ export function storeSettings(config: BrokerConfig): Omit<StoreSettings, "url"> 
     region: config.get("remote.storage.region"),
     endpoint: config.get("remote.storage.endpoint"),
     isPathStyle: config.get("remote.storage.path.style"),
+    caFile: config.get("remote.storage.ca.file"),
     credentials: credentialSources(config),
     format: segmentFormat(config),
     keyPairs: new Map(
@@ -27,18 +27,22 @@ function credentialSources(config: BrokerConfig): CredentialSources {
   const sessionToken = config.get("remote.storage.session.token") ?? undefined;
   const isGiven = accessKeyId !== null && secretAccessKey !== null;
   const containerUrl = config.get("remote.storage.container.credentials.url");
-  const instance = config.get("remote.storage.instance.metadata.endpoint");
   return {
     given: isGiven ? { accessKeyId, secretAccessKey, sessionToken } : null,
     webIdentity: isGiven ? null : webIdentity(config),
-    file: config.get("remote.storage.credentials.file"),
+    tokenService: {
+      endpoint: config.get("remote.storage.sts.endpoint"),
+      region: config.get("remote.storage.region"),
+    },
+    credentialsFile: config.get("remote.storage.credentials.file"),
+    configFile: config.get("remote.storage.config.file"),
     profile: config.get("remote.storage.profile"),
     container: isGiven || containerUrl === null ? null : {
       url: containerUrl,
       tokenFile: config.get("remote.storage.container.token.file"),
       token: config.get("remote.storage.container.token"),
     },
-    instance: isGiven || instance === null ? null : { endpoint: instance },
+    instanceEndpoint: isGiven ? null : config.get("remote.storage.instance.metadata.endpoint"),
   };
 }
 
@@ -51,12 +55,7 @@ function webIdentity(config: BrokerConfig): CredentialSources["webIdentity"] {
       `remote.storage.role.arn: is not set, wanted the role for the token in ${tokenFile}`,
     );
   }
-  const region = config.get("remote.storage.region") ?? DEFAULT_REGION;
-  return {
-    ...{ roleArn, tokenFile },
-    sessionName: config.get("remote.storage.role.session.name") ?? "sluice",
-    endpoint: config.get("remote.storage.sts.endpoint") ?? amazonUrl("sts", region),
-  };
+  return { roleArn, tokenFile, sessionName: config.get("remote.storage.role.session.name") ?? "sluice" };
 }
 
 function segmentFormat(config: BrokerConfig): SegmentFormat {

@@ -45,6 +45,11 @@ export function isEventStream(response: Response): boolean {
 /** The client certificate and trusted authorities of an HTTPS request, instead of the runtime's. */
 export type HttpCredentials = Pick<TlsMaterial, "key" | "chain" | "trusted">;
 
+/** Certificates in PEM that an HTTPS request trusts beside the runtime's. The request still uses the runtime's proxy. */
+export interface ExtraAuthorities {
+  readonly authorities: string;
+}
+
 /** An answer whose body is where the caller wanted it. */
 export interface ReceivedAnswer {
   readonly status: number;
@@ -65,7 +70,7 @@ export interface Http {
    * Sends a request and resolves when the head of the response has arrived. Rejects when the server is unreachable.
    * HTTPS uses the runtime's authorities unless `credentials` are given.
    */
-  fetch(request: Request, credentials?: HttpCredentials | null): Promise<Response>;
+  fetch(request: Request, credentials?: HttpCredentials | ExtraAuthorities | null): Promise<Response>;
   /**
    * The same for a large answer, whose body comes to the beginning of `target` while the loop is free. Rejects with
    * DecodeError when it is longer. The request has no body. Absent where answers come from memory.

@@ -4,6 +4,7 @@
  */
 
 import type { Turns } from "../core/turns.ts";
+import type { AwsProviders } from "./aws.ts";
 import type { Datagrams } from "./datagrams.ts";
 import type { Disk } from "./disk.ts";
 import type { Http } from "./http.ts";
@@ -68,4 +69,6 @@ export interface Platform {
   readonly tls?: Tls;
   /** Absent in the simulator. */
   readonly http?: Http;
+  /** Absent in the simulator. */
+  readonly aws?: AwsProviders;
 }

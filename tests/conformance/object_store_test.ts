@@ -1,12 +1,15 @@
-/** What every store of segments must do, asked of a folder and of a real S3 server. */
+/** What every store of segments must do, asked of a folder, of real S3 servers, and of mocks of other services. */
 
 import assert from "node:assert/strict";
+import { Buffer } from "node:buffer";
 import { denoPlatform } from "../../src/platform/adapters/deno.ts";
 import { FolderStore } from "../../src/tier/folder_store.ts";
 import { contentOf, type ObjectStore, StoreError } from "../../src/tier/object_store.ts";
 import { temporaryDirectory } from "../harness/broker.ts";
-import { mockService } from "../harness/amazon_mock.ts";
-import { hasNoS3Server, S3_KEYS, s3StoreAt, startS3Server } from "../harness/s3_server.ts";
+import { damaged, element, mockBucket } from "../harness/bucket_mock.ts";
+import { bucketServices } from "../harness/bucket_services.ts";
+import { hasNoS3Server, s3StoreAt, sendSigned, startS3Server } from "../harness/s3_server.ts";
+import { hasNoSeaweed, startSeaweed } from "../harness/seaweed_server.ts";
 
 const MIB = 1024 * 1024;
 
@@ -26,6 +29,7 @@ async function conforms(store: ObjectStore): Promise<void> {
   await assert.rejects(store.get("orders-1/0/none.log"), isMissing);
   await store.remove("orders-1/0/none.log");
 
+  await assert.rejects(store.get("orders-1/0/a.log"), isMissing);
   await put("orders-1/0/a.log", bytes(1000));
   await put("orders-1/0/empty", new Uint8Array(0));
   await put("orders-1/10/b.log", bytes(10));
@@ -42,6 +46,9 @@ async function conforms(store: ObjectStore): Promise<void> {
   const [listed] = await store.list("orders-1/10/");
   assert.equal(listed!.sizeBytes, 10);
   assert.ok(Math.abs(listed!.storedMs - Date.now()) < 60_000);
+
+  await put("other-2/1/a b+c&d=~é.log", bytes(3));
+  assert.deepEqual(await keysIn("other-2/1/"), ["other-2/1/a b+c&d=~é.log"]);
 
   await put("orders-1/0/a.log", bytes(20, 2));
   assert.deepEqual(await store.get("orders-1/0/a.log"), bytes(20, 2));
@@ -63,6 +70,7 @@ async function conforms(store: ObjectStore): Promise<void> {
   await assert.rejects(store.put("orders-1/0/half.log", failing), /the segment was cut/);
 
   await store.remove("orders-1/0/a.log");
+  await assert.rejects(store.get("orders-1/0/a.log"), isMissing);
   assert.deepEqual(await keysIn("orders-1/0/"), ["orders-1/0/empty", "orders-1/0/large.log"]);
   await store.removeFolder("orders-1/0/");
   assert.deepEqual(await keysIn("orders-1/"), ["orders-1/10/b.log"]);
@@ -72,28 +80,87 @@ Deno.test("a folder is a store of objects", async () => {
   await conforms(new FolderStore(denoPlatform().disk, `${temporaryDirectory()}/new/folder`));
 });
 
-Deno.test({
-  name: "a bucket is a store of objects",
-  ignore: hasNoS3Server,
-  async fn() {
-    await using server = await startS3Server();
-    await conforms(await s3StoreAt(server.endpoint));
-  },
-});
+/** A process that is killed during a copy leaves an upload. */
+async function abortsLeftUploads(endpoint: string): Promise<void> {
+  const warnings: string[] = [];
+  const store = await s3StoreAt(endpoint, warnings);
+  assert.ok((await sendSigned("POST", `${endpoint}/archive/some/prefix/left-3/0/a.log?uploads=`)).ok);
+  const [upload, ...others] = await store.list("left-3/0/");
+  assert.match(upload!.key, /^left-3\/0\/a\.log\?uploadId=./);
+  await store.remove(upload!.key);
+  assert.deepEqual([...others, ...await store.list("left-3/0/"), ...warnings], []);
+}
 
-Deno.test({
-  name: "a bucket is open to who has the credentials of a container",
-  ignore: hasNoS3Server,
-  async fn() {
-    await using server = await startS3Server();
-    const { accessKeyId: AccessKeyId, secretAccessKey: SecretAccessKey } = S3_KEYS;
-    await using pod = mockService(() => Response.json({ AccessKeyId, SecretAccessKey }));
-    const container = { url: pod.url, tokenFile: null, token: "who" };
-    const store = await s3StoreAt(server.endpoint, { container });
-    await store.put("orders-1/0/a.log", contentOf(bytes(1000)));
-    assert.deepEqual(await store.get("orders-1/0/a.log"), bytes(1000));
-    assert.equal(pod.asked.length, 1);
+/** A relay flips a bit in the first try of each object and part. The server has to notice that by the checksum. */
+async function repeatsDamagedUploads(endpoint: string): Promise<void> {
+  const seen = new Set<string>();
+  const platform = denoPlatform();
+  const relay = async (request: Request) => {
+    if (request.method !== "PUT" || seen.has(request.url)) return await fetch(request);
+    seen.add(request.url);
+    return await fetch(
+      request.url,
+      damaged({ method: "PUT", headers: request.headers, body: await request.bytes() }),
+    );
+  };
+  const store = await s3StoreAt(endpoint, [], { ...platform, http: { ...platform.http!, fetch: relay } });
+  for (const content of [bytes(1000), bytes(9 * MIB)]) {
+    await store.put("damaged-4/0/a.log", contentOf(content));
+    assert.equal(Buffer.compare(await store.get("damaged-4/0/a.log"), content), 0);
+  }
+  assert.equal(seen.size, 3);
+}
+
+const servers = [["versitygw", startS3Server, hasNoS3Server], ["SeaweedFS", startSeaweed, hasNoSeaweed], [
+  "a mock of Amazon",
+  mockBucket,
+  false,
+]] as const;
+for (const [name, start, ignore] of servers) {
+  Deno.test(`a bucket of ${name} is a store of objects`, { ignore }, async () => {
+    await using server = await start();
+    await conforms(await s3StoreAt(server.endpoint));
+    await abortsLeftUploads(server.endpoint);
+    await repeatsDamagedUploads(server.endpoint);
+  });
+}
+
+Deno.test(
+  "a versioned bucket of SeaweedFS with Object Lock is a store of objects",
+  { ignore: hasNoSeaweed },
+  async () => {
+    await using server = await startSeaweed({ "x-amz-bucket-object-lock-enabled": "true" });
+    const retention = element("DefaultRetention", element("Mode", "COMPLIANCE"), element("Days", 1));
+    const body = element(
+      "ObjectLockConfiguration",
+      element("ObjectLockEnabled", "Enabled"),
+      element("Rule", retention),
+    );
+    const locked = await sendSigned("PUT", `${server.endpoint}/archive?object-lock=`, { body });
+    assert.ok(locked.ok, locked.text);
+    await conforms(await s3StoreAt(server.endpoint));
+    const versions = await sendSigned("GET", `${server.endpoint}/archive?versions=`);
+    assert.match(versions.text, /<DeleteMarker>/);
   },
+);
+
+for (const [name, { warning, ...options }] of Object.entries(bucketServices())) {
+  Deno.test(`a mock of ${name} is a store of objects`, async () => {
+    await using bucket = mockBucket(options);
+    const warnings: string[] = [];
+    await conforms(await s3StoreAt(bucket.endpoint, warnings));
+    assert.match(warnings.join("\n"), warning ?? /^$/);
+    assert.equal(bucket.uploads.size, 0);
+  });
+}
+
+Deno.test("s3: a folder that a console made is no object, and goes with its folder", async () => {
+  await using bucket = mockBucket();
+  bucket.objects.set("some/prefix/orders-1/", new Uint8Array(0));
+  const store = await s3StoreAt(bucket.endpoint);
+  assert.deepEqual(await store.list("orders-1/"), []);
+  await store.removeFolder("orders-1/");
+  assert.equal(bucket.objects.size, 0);
 });
 
 /** Answers with the first of `answers` first, and with the last from then on; counts requests. */

@@ -4,6 +4,7 @@ import { freePort } from "../../scripts/free_ports.ts";
 import { openStore } from "../../src/tier/open_store.ts";
 import type { ObjectStore } from "../../src/tier/object_store.ts";
 import type { CredentialSources } from "../../src/tier/s3/credentials.ts";
+import { signedHeaders } from "../../src/tier/s3/signature.ts";
 import { denoPlatform } from "../../src/platform/adapters/deno.ts";
 import { temporaryDirectory } from "./broker.ts";
 import { until } from "./eventually.ts";
@@ -46,7 +47,7 @@ export async function startS3Server(): Promise<S3Server> {
 }
 
 /** What a node is told to use that bucket. */
-export function bucketConfigs({ endpoint }: S3Server): Readonly<Record<string, string>> {
+export function bucketConfigs({ endpoint }: Pick<S3Server, "endpoint">): Readonly<Record<string, string>> {
   return {
     "remote.storage.url": "s3://archive/kafka",
     "remote.storage.endpoint": endpoint,
@@ -55,19 +56,41 @@ export function bucketConfigs({ endpoint }: S3Server): Readonly<Record<string, s
   };
 }
 
-/** A store in the bucket `archive` of a server, below a prefix. */
+/** No source of credentials at all. */
+export const NO_SOURCES: CredentialSources = {
+  ...{ given: null, webIdentity: null, container: null, instanceEndpoint: null },
+  ...{
+    credentialsFile: null,
+    configFile: null,
+    profile: null,
+    tokenService: { endpoint: null, region: null },
+  },
+};
+
+/** A store in the bucket `archive` of a server, below a prefix. Its warnings go to `warnings`. */
 export function s3StoreAt(
   endpoint: string,
-  sources: Partial<CredentialSources> = { given: S3_KEYS },
+  warnings: string[] = [],
+  platform = denoPlatform(),
 ): Promise<ObjectStore> {
-  return openStore({
-    url: "s3://archive/some/prefix",
-    ...{ endpoint, region: null, isPathStyle: true },
-    credentials: {
-      ...{ given: null, webIdentity: null, file: null, profile: null, container: null, instance: null },
-      ...sources,
-    },
+  const settings = {
+    ...{ url: "s3://archive/some/prefix", endpoint, region: null, isPathStyle: true, caFile: null },
+    credentials: { ...NO_SOURCES, given: S3_KEYS },
     format: { chunkBytes: 1_000_000, compression: "never", keyPairId: null },
     keyPairs: new Map(),
-  }, denoPlatform());
+  } as const;
+  return openStore(settings, platform, {
+    warn: (message, fields) => warnings.push(`${message}: ${fields?.["reason"]}`),
+  });
+}
+
+/** Sends a request that a store does not send, such as one that makes a bucket. */
+export async function sendSigned(method: string, url: string, { headers = {}, body }: {
+  readonly headers?: Readonly<Record<string, string>>;
+  readonly body?: string;
+} = {}) {
+  const request = { method, url: new URL(url), headers, hasBody: body !== undefined };
+  const signed = signedHeaders(request, { credentials: S3_KEYS, region: "us-east-1", nowMs: Date.now() });
+  const answer = await fetch(url, { method, headers: signed, body: body ?? null });
+  return { ok: answer.ok, text: await answer.text() };
 }

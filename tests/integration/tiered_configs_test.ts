@@ -103,6 +103,8 @@ Deno.test("remote.storage.*: the store is told where it is and who asks", () => 
     "remote.storage.secret.access.key": "secret",
     "remote.storage.session.token": "token",
     "remote.storage.credentials.file": "/credentials",
+    "remote.storage.config.file": "/config",
+    "remote.storage.ca.file": "/ca.pem",
     "remote.storage.profile": "work",
   });
   const { format: _, keyPairs: __, ...where } = storeSettings(config);
@@ -110,11 +112,14 @@ Deno.test("remote.storage.*: the store is told where it is and who asks", () => 
     endpoint: "https://objects.example",
     region: "eu-central-1",
     isPathStyle: false,
+    caFile: "/ca.pem",
     credentials: {
       given: { accessKeyId: "id", secretAccessKey: "secret", sessionToken: "token" },
-      file: "/credentials",
+      credentialsFile: "/credentials",
+      configFile: "/config",
+      tokenService: { endpoint: null, region: "eu-central-1" },
       profile: "work",
-      ...{ webIdentity: null, container: null, instance: null },
+      ...{ webIdentity: null, container: null, instanceEndpoint: null },
     },
   });
 });
@@ -133,21 +138,19 @@ Deno.test("remote.storage.*: the store is told who gives it credentials, unless 
     "remote.storage.container.token": "who",
     "remote.storage.instance.metadata.endpoint": "http://127.0.0.1",
   };
-  const none = { webIdentity: null, container: null, instance: null };
   const sourcesOf = (configs: Readonly<Record<string, string>>) =>
     storeSettings(BrokerConfig.of(configs)).credentials;
-  const { webIdentity, container, instance } = sourcesOf(services);
+  const { webIdentity, tokenService, container, instanceEndpoint } = sourcesOf(services);
   const { "remote.storage.role.arn": roleArn } = role;
-  assert.deepEqual({ webIdentity, container, instance }, {
-    webIdentity: { roleArn, tokenFile: "/token", sessionName: "node-1", endpoint: "https://sts.example" },
+  assert.deepEqual({ webIdentity, tokenService, container, instanceEndpoint }, {
+    webIdentity: { roleArn, tokenFile: "/token", sessionName: "node-1" },
+    tokenService: { endpoint: "https://sts.example", region: null },
     container: { url: "http://127.0.0.1/pod", tokenFile: "/container", token: "who" },
-    instance: { endpoint: "http://127.0.0.1" },
+    instanceEndpoint: "http://127.0.0.1",
   });
-  const inChina = sourcesOf({ ...role, "remote.storage.region": "cn-north-1" });
-  assert.equal(inChina.webIdentity?.endpoint, "https://sts.cn-north-1.amazonaws.com.cn");
   const keys = { "remote.storage.access.key.id": "id", "remote.storage.secret.access.key": "secret" };
-  const { given: _, file: __, profile: ___, ...others } = sourcesOf({ ...services, ...keys });
-  assert.deepEqual(others, none);
+  const withKeys = sourcesOf({ ...services, ...keys });
+  assert.deepEqual([withKeys.webIdentity, withKeys.container, withKeys.instanceEndpoint], [null, null, null]);
   assert.throws(
     () => sourcesOf({ "remote.storage.web.identity.token.file": "/token" }),
     /remote\.storage\.role\.arn: is not set, wanted the role for the token in \/token/,
@@ -184,9 +187,18 @@ rsm.config.encryption.key.pairs.new.private.key.file=/keys/new.pem
     endpoint: "https://objects.example",
     region: "eu-central-1",
     isPathStyle: false,
+    caFile: null,
     credentials: {
+      tokenService: { endpoint: null, region: "eu-central-1" },
       given: { accessKeyId: "id", secretAccessKey: "secret", sessionToken: undefined },
-      ...{ file: null, profile: null, webIdentity: null, container: null, instance: null },
+      ...{
+        credentialsFile: null,
+        configFile: null,
+        profile: null,
+        webIdentity: null,
+        container: null,
+        instanceEndpoint: null,
+      },
     },
     format: { chunkBytes: 1048576, compression: "unless-batches-are", keyPairId: "new" },
     keyPairs: new Map([

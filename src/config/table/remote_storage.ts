@@ -10,12 +10,17 @@ export const remoteStorageConfigs = {
     { rule: storageUrl, acts: true, own: true },
   ),
   "remote.storage.endpoint": text(
-    "The URL of a service that speaks the protocol of S3; unless set, AWS_ENDPOINT_URL_S3, AWS_ENDPOINT_URL or that of Amazon.",
+    "The URL of a service that speaks the protocol of S3; unless set, AWS_ENDPOINT_URL_S3, AWS_ENDPOINT_URL, that of the profile or that of Amazon.",
     null,
     { rule: endpointUrl, acts: true, own: true },
   ),
   "remote.storage.region": text(
-    "The region of the bucket; unless set, AWS_REGION, AWS_DEFAULT_REGION or us-east-1.",
+    "The region of the bucket; unless set, AWS_REGION, AWS_DEFAULT_REGION, that of the profile or us-east-1.",
+    null,
+    { acts: true, own: true },
+  ),
+  "remote.storage.ca.file": text(
+    "A PEM file with certificate authorities that are trusted for the endpoint, beside the public ones; unless set, AWS_CA_BUNDLE.",
     null,
     { acts: true, own: true },
   ),
@@ -42,7 +47,12 @@ export const remoteStorageConfigs = {
     null,
     { acts: true, own: true },
   ),
-  "remote.storage.profile": text("The profile in that file; unless set, AWS_PROFILE or default.", null, {
+  "remote.storage.config.file": text(
+    "The file whose profiles name a role, single sign-on, a program with credentials, a region or an endpoint; unless set, AWS_CONFIG_FILE or ~/.aws/config.",
+    null,
+    { acts: true, own: true },
+  ),
+  "remote.storage.profile": text("The profile in those files; unless set, AWS_PROFILE or default.", null, {
     acts: true,
     own: true,
   }),

@@ -1,6 +1,7 @@
 /** The platform of Bun, which the executable has too. */
 
 import type { Platform } from "../platform.ts";
+import { awsProviders } from "./aws_providers.ts";
 import { bunNetwork } from "./bun_network.ts";
 import type { BunSockets } from "./bun_sockets.ts";
 import { FsDisk } from "./fs_disk.ts";
@@ -27,5 +28,6 @@ export function bunPlatform(): Platform {
     datagrams: nodeDatagrams,
     tls: systemTls,
     http: http1(network),
+    aws: awsProviders,
   };
 }

@@ -1,6 +1,7 @@
 /** The platform of Deno. */
 
 import type { Platform } from "../platform.ts";
+import { awsProviders } from "./aws_providers.ts";
 import { denoHttp } from "./deno_http.ts";
 import { denoLockDirectory } from "./deno_lock.ts";
 import { denoNetwork } from "./deno_network.ts";
@@ -32,5 +33,6 @@ export function denoPlatform(): Platform {
     datagrams: nodeDatagrams,
     tls: systemTls,
     http: denoHttp,
+    aws: awsProviders,
   };
 }

@@ -1,12 +1,19 @@
 /** Sends HTTP requests, the same way on every runtime. */
 
-import type { HttpCredentials, ReceivedAnswer } from "../http.ts";
+import type { ExtraAuthorities, HttpCredentials, ReceivedAnswer } from "../http.ts";
 import { fetchError } from "./network_errors.ts";
 
 /** Sends an HTTP request. Redirects are the caller's decision. */
-export async function fetchAnswer(request: Request, credentials?: HttpCredentials | null): Promise<Response> {
+export async function fetchAnswer(
+  request: Request,
+  credentials?: HttpCredentials | ExtraAuthorities | null,
+): Promise<Response> {
   try {
     if (credentials && request.url.startsWith("https:")) {
+      if ("authorities" in credentials) {
+        const { fetchTrusting } = await import("./fetch_trusting.ts");
+        return await fetchTrusting(request, credentials.authorities);
+      }
       const { httpsRequest } = await import("./https_request.ts");
       return await httpsRequest(request, credentials);
     }

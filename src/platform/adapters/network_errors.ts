@@ -72,7 +72,7 @@ export function networkError(action: string, address: Address, cause: unknown): 
 export function fetchError(thrown: unknown): Error {
   const cause = (Object(thrown) as { cause?: unknown }).cause ?? thrown;
   const known = meanings[String((Object(cause) as { code?: unknown }).code)];
-  const text = messageOf(cause).replace(/^error sending request .*: /, "");
+  const text = messageOf(cause).replace(/^error sending request .*(?<!certificate): /, "");
   return new Error(known?.[1] ?? text, { cause: thrown });
 }
 

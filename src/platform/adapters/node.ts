@@ -1,6 +1,7 @@
 /** The platform of Node 20 or later. */
 
 import type { Platform } from "../platform.ts";
+import { awsProviders } from "./aws_providers.ts";
 import { FsDisk } from "./fs_disk.ts";
 import { nodeDatagrams } from "./node_datagrams.ts";
 import { nodeHttp } from "./node_http.ts";
@@ -23,5 +24,6 @@ export function nodePlatform(): Platform {
     datagrams: nodeDatagrams,
     tls: systemTls,
     http: nodeHttp,
+    aws: awsProviders,
   };
 }

@@ -1,126 +1,172 @@
 /**
- * Finds the credentials for S3 where Amazon's own tools look for them, in their order: the configs, the role of a web
- * identity, a profile file, which others may renew at any time, the container and the machine. A source that is named
- * and fails is an error: the next one may belong to somebody else.
+ * Chooses the source of the credentials for S3, in this order: the configs, a web identity, the profile, the container
+ * and the instance. AWS's providers then get them. Their own chain is not used: it goes on to the next source when one
+ * fails, and that one may belong to somebody else.
  */
 
-import { textOf } from "../../core/bytes.ts";
-import { type Disk, DiskError } from "../../platform/disk.ts";
-import type { Clock } from "../../platform/platform.ts";
+import { messageOf } from "../../core/errors.ts";
+import type { Logger } from "../../core/logger.ts";
+import { textOfFile } from "../../core/text_file.ts";
+import type {
+  AwsCredentials,
+  AwsProviders,
+  ContainerEndpoint,
+  IssuedCredentials,
+  ProfileFiles,
+  TokenService,
+} from "../../platform/aws.ts";
+import { DiskError } from "../../platform/disk.ts";
+import type { Platform } from "../../platform/platform.ts";
 import { StoreError } from "../object_store.ts";
+import { DEFAULT_PROFILE, type Profile, profileIn } from "./profile.ts";
 import { TemporaryCredentials } from "./temporary_credentials.ts";
-import {
-  type ContainerSource,
-  type InstanceSource,
-  ofContainer,
-  ofInstance,
-  ofWebIdentity,
-  type WebIdentitySource,
-} from "./credential_services.ts";
-import type { Ask } from "./ask_service.ts";
-import type { AwsCredentials } from "./signature.ts";
 
-const DEFAULT_PROFILE = "default";
+/** The limit for any source; `credential_process` has none of its own. */
+const SOURCE_TIMEOUT_MS = 30_000;
 
-export interface CredentialSources {
+export interface CredentialSources extends ProfileFiles {
   /** Null where another source has them. */
   readonly given: AwsCredentials | null;
-  readonly webIdentity: WebIdentitySource | null;
-  /** The path of the profile file. */
-  readonly file: string | null;
+  /** A role that is assumed with the token in a file (EKS). */
+  readonly webIdentity:
+    | { readonly roleArn: string; readonly tokenFile: string; readonly sessionName: string }
+    | null;
+  readonly tokenService: TokenService;
   /** Null for the one that is called default. */
   readonly profile: string | null;
-  readonly container: ContainerSource | null;
-  readonly instance: InstanceSource | null;
+  /** The token in `tokenFile`, which is renewed, takes precedence over `token`. */
+  readonly container: ContainerEndpoint & { readonly tokenFile: string | null } | null;
+  /** The metadata service of EC2; null when it is disabled. */
+  readonly instanceEndpoint: string | null;
+}
+
+interface FinderParts extends Pick<Platform, "disk" | "clock" | "timers"> {
+  readonly aws: AwsProviders;
+  readonly logger: Pick<Logger, "warn"> | null;
 }
 
 export class CredentialFinder {
   readonly #sources: CredentialSources;
-  readonly #disk: Disk;
-  /** From the first service that is configured. */
-  readonly #temporary: TemporaryCredentials | null;
+  readonly #parts: FinderParts;
+  /** The credentials, and the content of the profile files that they were found with. */
+  #cached: { readonly files: string; readonly credentials: TemporaryCredentials } | null = null;
 
-  constructor(sources: CredentialSources, { disk, clock, ask }: {
-    readonly disk: Disk;
-    readonly clock: Clock;
-    readonly ask: Ask;
-  }) {
+  constructor(sources: CredentialSources, parts: FinderParts) {
     this.#sources = sources;
-    this.#disk = disk;
-    const { webIdentity, container, instance } = sources;
-    const readFile = (path: string) => textIn(disk, path).trim();
-    const request = webIdentity !== null
-      ? () => ofWebIdentity(webIdentity, { ask, readFile })
-      : container !== null
-      ? () => ofContainer(container, { ask, readFile })
-      : instance !== null
-      ? () => ofInstance(instance, ask)
-      : null;
-    this.#temporary = request && new TemporaryCredentials(clock, request);
+    this.#parts = parts;
   }
 
-  /** The credentials now. Throws StoreError when there are none. */
+  /** The credentials now. Other programs may rewrite the profile files at any time. Throws StoreError. */
   async find(): Promise<AwsCredentials> {
-    const { given, webIdentity, file, profile, container } = this.#sources;
-    if (given !== null) return given;
-    if (webIdentity !== null) return await this.#temporary!.get();
-    const inFile = file === null ? "there is no profile file" : this.#inProfile(file);
-    if (typeof inFile !== "string") return inFile;
-    if (profile !== null && profile !== DEFAULT_PROFILE) throw new StoreError(inFile);
-    if (container !== null) return await this.#temporary!.get();
-    try {
-      if (this.#temporary !== null) return await this.#temporary.get();
-      throw new StoreError("instances are not asked");
-    } catch (error) {
-      if (!(error instanceof StoreError)) throw error;
-      throw new StoreError(
-        "there are no credentials for remote storage: AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY are not set, " +
-          `nor is AWS_WEB_IDENTITY_TOKEN_FILE; ${inFile}; AWS_CONTAINER_CREDENTIALS_FULL_URI is not set; ` +
-          error.message,
-      );
+    if (this.#sources.given !== null) return this.#sources.given;
+    const files = this.#usesProfile ? this.#readProfileFiles() : "";
+    if (this.#cached?.files !== files) {
+      this.#cached = { files, credentials: new TemporaryCredentials(this.#parts, () => this.#request()) };
     }
+    return await this.#cached.credentials.get();
   }
 
-  /** The store says that they have ended. Returns whether the next try may have others. */
+  /** The store says that they have expired. Returns whether the next try may have others. */
   renew(): boolean {
-    this.#temporary?.forget();
+    this.#cached?.credentials.forget();
     return this.#sources.given === null;
   }
 
-  /** The keys of the profile, or why there are none. */
-  #inProfile(file: string): AwsCredentials | string {
-    const profile = this.#sources.profile ?? DEFAULT_PROFILE;
-    if (!this.#disk.exists(file)) return `${file} does not exist`;
-    const values = profileIn(textIn(this.#disk, file), profile);
-    const [accessKeyId, secretAccessKey] = [
-      values.get("aws_access_key_id"),
-      values.get("aws_secret_access_key"),
-    ];
-    if (accessKeyId === undefined || secretAccessKey === undefined) {
-      return `${file} has no keys for the profile "${profile}"`;
+  /** The profile; null when an earlier source has the credentials. Throws StoreError. */
+  async profile(): Promise<Profile | null> {
+    if (!this.#usesProfile) return null;
+    const profiles = this.#readProfileFiles() === "" ? {} : await this.#parts.aws.profiles(this.#sources);
+    return profileIn(profiles, this.#sources.profile ?? DEFAULT_PROFILE);
+  }
+
+  get #usesProfile(): boolean {
+    return this.#sources.given === null && this.#sources.webIdentity === null;
+  }
+
+  async #request(): Promise<IssuedCredentials> {
+    const { aws } = this.#parts;
+    const { webIdentity, tokenService, container, instanceEndpoint } = this.#sources;
+    if (webIdentity !== null) {
+      const identity = { ...webIdentity, token: this.#read(webIdentity.tokenFile).trim() };
+      return await this.#ask(`credentials of ${identity.roleArn}`, aws.ofWebIdentity(identity, tokenService));
     }
-    return { accessKeyId, secretAccessKey, sessionToken: values.get("aws_session_token") };
+    const profile = (await this.profile())!;
+    if (profile.hasSource) return await this.#ofProfile(profile);
+    const files = this.#profileFiles.join(" or ") || "any file";
+    const noProfile = `the profile "${profile.name}" has no credentials in ${files}`;
+    if (profile.name !== DEFAULT_PROFILE) throw new StoreError(noProfile);
+    if (container !== null) {
+      const what = `credentials of the container from ${container.url}`;
+      return await this.#ask(what, aws.ofContainer(this.#container()!));
+    }
+    const none = "there are no credentials for remote storage: AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY " +
+      `are not set, nor is AWS_WEB_IDENTITY_TOKEN_FILE; ${noProfile}; ` +
+      "AWS_CONTAINER_CREDENTIALS_FULL_URI is not set; instance metadata";
+    if (instanceEndpoint === null) throw new StoreError(`${none} is disabled`);
+    return await this.#ask(`${none} at ${instanceEndpoint}`, aws.ofInstance(instanceEndpoint));
   }
-}
 
-function textIn(disk: Disk, file: string): string {
-  try {
-    return textOf(disk.readFile(file)) ?? "";
-  } catch (error) {
-    if (!(error instanceof DiskError)) throw error;
-    throw new StoreError(`credentials for remote storage: ${error.message}`);
+  #ofProfile({ name, credentialSource }: Profile): Promise<IssuedCredentials> {
+    const what = `credentials of the profile "${name}"`;
+    const { tokenService, instanceEndpoint } = this.#sources;
+    const usesInstance = credentialSource === "Ec2InstanceMetadata";
+    // The provider ignores AWS_EC2_METADATA_DISABLED here.
+    if (usesInstance && instanceEndpoint === null) {
+      throw new StoreError(
+        `${what}: credential_source is ${credentialSource}, and instance metadata is disabled`,
+      );
+    }
+    const services = {
+      tokenService,
+      container: credentialSource === "EcsContainer" ? this.#container() : null,
+      instanceEndpoint: usesInstance ? instanceEndpoint : null,
+    };
+    return this.#ask(what, this.#parts.aws.ofProfile(name, this.#sources, services));
   }
-}
 
-/** The settings below `[profile]`. */
-function profileIn(text: string, profile: string): ReadonlyMap<string, string> {
-  const values = new Map<string, string>();
-  let isIn = false;
-  for (const line of text.split(/\r?\n/)) {
-    const section = /^\s*\[\s*(?:profile\s+)?([^\]]+?)\s*\]/.exec(line);
-    if (section !== null) isIn = section[1] === profile;
-    const setting = /^\s*([a-z_]+)\s*=\s*(.*?)\s*$/.exec(line);
-    if (isIn && setting !== null) values.set(setting[1]!, setting[2]!);
+  #container(): ContainerEndpoint | null {
+    const { container } = this.#sources;
+    if (container === null || container.tokenFile === null) return container;
+    return { url: container.url, token: this.#read(container.tokenFile).trim() };
   }
-  return values;
+
+  async #ask(what: string, answer: Promise<IssuedCredentials>): Promise<IssuedCredentials> {
+    const late = Promise.withResolvers<never>();
+    const timer = this.#parts.timers.after(
+      SOURCE_TIMEOUT_MS,
+      () => late.reject(new Error(`no answer within ${SOURCE_TIMEOUT_MS} ms`)),
+    );
+    try {
+      return await Promise.race([answer, late.promise]);
+    } catch (error) {
+      throw new StoreError(`${what}: ${messageOf(error).replace(/\s+/g, " ").trim()}`);
+    } finally {
+      timer.cancel();
+    }
+  }
+
+  get #profileFiles(): string[] {
+    return [this.#sources.credentialsFile, this.#sources.configFile].filter((file) => file !== null);
+  }
+
+  /** The providers take a file that they cannot read or parse for an empty one, so it is refused here. */
+  #readProfileFiles(): string {
+    return this.#profileFiles.filter((file) => this.#parts.disk.exists(file)).map((file) => {
+      const text = this.#read(file);
+      if (!/\r[^\r\n]/.test(text)) return text;
+      throw new StoreError(`only carriage returns end the lines of ${file}; save it with LF or CRLF`);
+    }).join("\n");
+  }
+
+  #read(file: string): string {
+    try {
+      const bytes = this.#parts.disk.readFile(file);
+      const text = bytes.includes(0) ? null : textOfFile(bytes);
+      if (text === null) throw new StoreError(`${file} is not UTF-8; save it as UTF-8`);
+      return text;
+    } catch (error) {
+      if (!(error instanceof DiskError)) throw error;
+      throw new StoreError(`credentials for remote storage: ${error.message}`);
+    }
+  }
 }

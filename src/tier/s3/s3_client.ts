@@ -3,25 +3,29 @@
  * request for a wrong region or time, or for expired credentials, the next try has the right ones.
  */
 
+import { createHash } from "node:crypto";
+
 import { DecodeError, messageOf } from "../../core/errors.ts";
 import { backoffMs } from "../../platform/backoff.ts";
 import type { Http } from "../../platform/http.ts";
 import { bodyOf, checkEnd } from "../../platform/http_body.ts";
 import type { Clock, Random, Timers } from "../../platform/platform.ts";
 import { StoreError } from "../object_store.ts";
+import { amazonUrl, DEFAULT_REGION } from "./amazon.ts";
 import type { CredentialFinder } from "./credentials.ts";
-import { encodeKey, signedHeaders } from "./signature.ts";
+import { encodeKey, encodeQuery, signedHeaders } from "./signature.ts";
 import { elementsIn } from "./xml.ts";
 
 export interface S3ClientOptions {
-  readonly http: Http;
+  readonly http: Pick<Http, "fetch" | "receive">;
   readonly clock: Clock;
   readonly timers: Timers;
   readonly random: Random;
   readonly bucket: string;
-  /** Where the bucket is, unless the service says that it is elsewhere. */
-  readonly region: string;
-  readonly endpointOf: (region: string) => string;
+  /** Where the bucket is; undefined stands for Amazon's default. The first result is kept. Throws StoreError. */
+  readonly locate: () => Promise<
+    { readonly region: string | undefined; readonly endpoint: string | undefined }
+  >;
   /** Whether the bucket is the first part of the path, and not of the host's name. */
   readonly isPathStyle: boolean;
   readonly credentials: Pick<CredentialFinder, "find" | "renew">;
@@ -38,6 +42,9 @@ export interface S3Request {
   readonly maxBytes?: number;
   /** Memory for the answer, as much as it will have; it may come in other memory all the same. */
   readonly into?: Uint8Array | undefined;
+  /** Lower limits than {@link TRIES} and {@link TIMEOUT_MS}. */
+  readonly tries?: number;
+  readonly timeoutMs?: number;
 }
 
 export interface S3Answer {
@@ -53,8 +60,13 @@ const TIMEOUT_MS = 60_000;
 const MAX_ANSWER_BYTES = 64 * 1024 * 1024;
 /** The limit for the body of an error response. */
 const MAX_REFUSAL_BYTES = 64 * 1024;
-/** Refusals that say nothing about the request, beside those of a status that says so. */
-const RETRIABLE_CODES: ReadonlySet<string> = new Set(["RequestTimeout", "OperationAborted"]);
+/** Refusals that may pass, beside those of a status that says so. With BadDigest the body has changed on the way. */
+const RETRIABLE_CODES: ReadonlySet<string> = new Set([
+  "RequestTimeout",
+  "OperationAborted",
+  "BadDigest",
+  "IncompleteBody",
+]);
 /** The statuses of refusals for a wrong region. */
 const WRONG_REGION: ReadonlySet<number> = new Set([301, 307, 400]);
 const CREDENTIALS_ENDED: ReadonlySet<string> = new Set([
@@ -65,9 +77,15 @@ const CREDENTIALS_ENDED: ReadonlySet<string> = new Set([
 /** Clocks that are closer than this are the same to a service. */
 const SKEW_MS = 60_000;
 const BACKOFF = { firstMs: 200, maxMs: 5_000 };
+/** The least pause after status 429: R2 and Google Cloud Storage take one write to a key a second. */
+const THROTTLED_MS = 1_000;
+/** How much is hashed in one turn of the event loop; it takes about half a millisecond. */
+const HASH_STEP_BYTES = 256 * 1024;
 
 /** Facts about the service that a signature needs. */
 interface Place {
+  /** Undefined for Amazon. */
+  readonly endpoint: string | undefined;
   readonly region: string;
   /** How far the service's clock is ahead of this machine's. */
   readonly aheadMs: number;
@@ -75,35 +93,48 @@ interface Place {
 
 export class S3Client {
   readonly #options: S3ClientOptions;
-  #place: Place;
+  #place: Place | null = null;
 
   constructor(options: S3ClientOptions) {
     this.#options = options;
-    this.#place = { region: options.region, aheadMs: 0 };
   }
 
   /** Resolves when the whole answer is there. Throws StoreError. */
   async send(request: S3Request): Promise<S3Answer> {
     const { timers, random } = this.#options;
+    const { body, tries = TRIES } = request;
+    const checksum = body === undefined ? {} : { "content-md5": await md5Of(body, timers) };
+    const checked = { ...request, headers: { ...request.headers, ...checksum } };
     for (let attempt = 1;; attempt++) {
-      const answer = await this.#sendOnce(request);
+      const answer = await this.#sendOnce(checked);
       if ("body" in answer) return answer;
-      if (!answer.isRetriable || attempt === TRIES) throw answer.error;
-      await timers.sleep(backoffMs(attempt, BACKOFF, random));
+      if (!answer.isRetriable || attempt === tries) throw answer.error;
+      await timers.sleep(Math.max(backoffMs(attempt, BACKOFF, random), answer.pauseMs ?? 0));
     }
+  }
+
+  /** The same for an answer in XML. */
+  async text(request: S3Request): Promise<string> {
+    return new TextDecoder().decode((await this.send(request)).body);
+  }
+
+  async #locate(): Promise<Place> {
+    const { region = DEFAULT_REGION, endpoint } = await this.#options.locate();
+    return this.#place ??= { region, endpoint, aheadMs: 0 };
   }
 
   async #sendOnce(asked: S3Request): Promise<S3Answer | Failure> {
     const { timers, bucket } = this.#options;
     const what = `${asked.method} s3://${bucket}/${asked.key || (asked.query?.["prefix"] ?? "")}`;
+    const { timeoutMs = TIMEOUT_MS } = asked;
     let host = "";
     const controller = new AbortController();
     const timer = timers.after(
-      TIMEOUT_MS,
-      () => controller.abort(new Error(`no answer in ${TIMEOUT_MS} ms`)),
+      timeoutMs,
+      () => controller.abort(new Error(`no answer in ${timeoutMs} ms`)),
     );
     try {
-      const place = this.#place;
+      const place = this.#place ?? await this.#locate();
       const request = await this.#signed(asked, place);
       ({ host } = new URL(request.url));
       const answer = await this.#answerTo(new Request(request, { signal: controller.signal }), asked);
@@ -138,20 +169,21 @@ export class S3Client {
 
   async #signed(
     { method, key, query = {}, headers = {}, body }: S3Request,
-    { region, aheadMs }: Place,
+    { endpoint, region, aheadMs }: Place,
   ): Promise<Request> {
-    const { endpointOf, bucket, isPathStyle, clock, credentials: finder } = this.#options;
+    const { bucket, isPathStyle, clock, credentials: finder } = this.#options;
     const credentials = await finder.find();
-    const url = new URL(endpointOf(region));
+    const url = new URL(endpoint ?? amazonUrl(region));
     if (isPathStyle) url.pathname = encodeKey(`/${bucket}/${key}`);
     else [url.host, url.pathname] = [`${bucket}.${url.host}`, encodeKey(`/${key}`)];
-    for (const [name, value] of Object.entries(query)) url.searchParams.set(name, value);
+    url.search = encodeQuery(Object.entries(query));
     const request = { method, url, headers, hasBody: body !== undefined };
     const signed = signedHeaders(request, { credentials, region, nowMs: clock.wallMs() + aheadMs });
-    // Compressed on the way, ranges would have other lengths. It is not signed, because proxies change it.
+    // A proxy must neither compress ranges nor answer from its cache. Proxies change these headers: they are not signed.
+    const fresh = method === "GET" ? { "cache-control": "no-cache" } : {};
     return new Request(url, {
       ...{ method, body: body ?? null },
-      headers: { ...signed, "accept-encoding": "identity" },
+      headers: { ...signed, ...fresh, "accept-encoding": "identity" },
     });
   }
 
@@ -160,8 +192,11 @@ export class S3Client {
    * may answer 404 for a service that it does not reach.
    */
   #refused(what: string, { status, headers, text, place }: Refusal): Failure {
-    const [code, message, region] = ["Code", "Message", "Region"].map((name) => elementsIn(text, name)[0]);
-    const reason = [code, message].filter((one) => one !== undefined).join(": ");
+    // Google Cloud Storage gives the reason in Details.
+    const [code, message, details, region] = ["Code", "Message", "Details", "Region"]
+      .map((name) => elementsIn(text, name)[0]);
+    const reason = [code, message, details].filter(Boolean).join(": ");
+    const askedMs = Number(headers.get("retry-after")) * 1000 || (status === 429 ? THROTTLED_MS : 0);
     const isMended =
       (WRONG_REGION.has(status) && this.#isElsewhere(headers.get("x-amz-bucket-region") ?? region, place)) ||
       (code === "RequestTimeTooSkewed" && this.#isLater(headers.get("date"), place)) ||
@@ -170,14 +205,16 @@ export class S3Client {
       error: new StoreError(`${what}: ${status} ${reason}`.trim(), {
         isMissing: code === "NoSuchKey" || code === "NoSuchUpload",
       }),
-      isRetriable: isMended || status === 429 || status >= 500 || RETRIABLE_CODES.has(code!),
+      isRetriable: isMended || status === 408 || status === 429 || (status >= 500 && status !== 501) ||
+        RETRIABLE_CODES.has(code!),
+      pauseMs: Math.min(askedMs, BACKOFF.maxMs),
     };
   }
 
   /** Whether the bucket is in another region than the request was for. */
   #isElsewhere(region: string | undefined, place: Place): boolean {
     if (region === undefined || region === place.region || !/^[a-z0-9-]+$/.test(region)) return false;
-    this.#place = { ...this.#place, region };
+    this.#place = { ...this.#place!, region };
     return true;
   }
 
@@ -185,9 +222,19 @@ export class S3Client {
   #isLater(date: string | null, place: Place): boolean {
     const aheadMs = Date.parse(date ?? "") - this.#options.clock.wallMs();
     if (Number.isNaN(aheadMs) || Math.abs(aheadMs - place.aheadMs) < SKEW_MS) return false;
-    this.#place = { ...this.#place, aheadMs };
+    this.#place = { ...this.#place!, aheadMs };
     return true;
   }
+}
+
+/** Content-MD5 is the one checksum that all services check, and Object Lock demands one. */
+async function md5Of(body: Uint8Array, timers: Timers): Promise<string> {
+  const hash = createHash("md5");
+  for (let at = 0; at < body.length; at += HASH_STEP_BYTES) {
+    if (at > 0) await timers.yield();
+    hash.update(body.subarray(at, at + HASH_STEP_BYTES));
+  }
+  return hash.digest("base64");
 }
 
 function isOk(status: number): boolean {
@@ -209,4 +256,6 @@ interface Failure {
   readonly error: StoreError;
   /** Whether the next try may succeed. */
   readonly isRetriable: boolean;
+  /** The least pause before it. */
+  readonly pauseMs?: number;
 }

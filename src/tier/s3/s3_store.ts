@@ -8,7 +8,8 @@ import {
   StoreError,
 } from "../object_store.ts";
 import type { S3Client } from "./s3_client.ts";
-import { elementsIn, isAnswer } from "./xml.ts";
+import { type HousekeepingParts, UnfinishedUploads } from "./unfinished_uploads.ts";
+import { elementsIn, isAnswer, sectionsIn } from "./xml.ts";
 
 /**
  * The size of a part in a multipart upload; smaller objects need none. A segment of 2 GiB has 256 of the 10,000 allowed
@@ -24,20 +25,33 @@ export class S3Store implements ObjectStore {
   readonly #client: S3Client;
   /** The prefix of all keys; empty, or with a slash at its end. */
   readonly #prefix: string;
+  readonly #uploads: UnfinishedUploads | null;
 
-  constructor(client: S3Client, prefix: string) {
+  /** Without `housekeeping`, unfinished uploads are neither listed nor aborted. */
+  constructor(client: S3Client, prefix: string, housekeeping: HousekeepingParts | null) {
     this.#client = client;
     this.#prefix = prefix;
+    this.#uploads = housekeeping && new UnfinishedUploads(client, housekeeping);
   }
 
   async put(key: string, content: ObjectContent): Promise<void> {
     if (content.byteLength > PART_BYTES) return await this.#putInParts(this.#prefix + key, content);
     const body = await partOf(content, 0);
-    await this.#client.send({ method: "PUT", key: this.#prefix + key, body });
+    const answer = await this.#client.send({ method: "PUT", key: this.#prefix + key, body });
+    // A proxy's own page, such as its login, may come with status 200.
+    if (answer.etag === null && answer.body.length > 0) {
+      throw new StoreError(`PUT ${key}: the answer is a page without an ETag, wanted that of a bucket`);
+    }
   }
 
   async #putInParts(key: string, content: ObjectContent): Promise<void> {
-    const begun = await this.#ask({ method: "POST", key, query: { uploads: "" } });
+    // Google Cloud Storage wants a Content-Length, which only a body guarantees.
+    const begun = await this.#client.text({
+      method: "POST",
+      key,
+      query: { uploads: "" },
+      body: new Uint8Array(0),
+    });
     const [uploadId] = elementsIn(begun, "UploadId");
     if (uploadId === undefined) throw new StoreError(`POST ${key}: the answer has no UploadId`);
     try {
@@ -51,19 +65,21 @@ export class S3Store implements ObjectStore {
           query: { partNumber, uploadId },
           body,
         });
+        if (etag === null) throw new StoreError(`PUT ${key}: the answer to part ${partNumber} has no ETag`);
         parts.push(`<Part><PartNumber>${partNumber}</PartNumber><ETag>${etag}</ETag></Part>`);
       }
       const xml = `<CompleteMultipartUpload>${parts.join("")}</CompleteMultipartUpload>`;
       const body = new TextEncoder().encode(xml);
-      const completed = await this.#ask({ method: "POST", key, query: { uploadId }, body });
+      const completed = await this.#client.text({ method: "POST", key, query: { uploadId }, body });
       // The service may begin to answer before it knows whether it succeeds.
       if (!isAnswer(completed, "CompleteMultipartUploadResult")) {
         const [code = "the answer does not say that the object is complete"] = elementsIn(completed, "Code");
         throw new StoreError(`POST ${key}: ${code}`);
       }
     } catch (error) {
-      await this.#abort(key, uploadId).catch(() => {});
-      throw error;
+      await this.#uploads?.abort({ key, uploadId });
+      // MinIO and R2 forget an upload that is complete, even if that answer was lost. A new upload helps.
+      throw error instanceof StoreError && error.isMissing ? new StoreError(error.message) : error;
     }
   }
 
@@ -83,25 +99,24 @@ export class S3Store implements ObjectStore {
   }
 
   async list(prefix: string): Promise<StoredObject[]> {
+    // The consoles of services make a folder as an empty object whose key ends with a slash.
+    return (await this.#listAll(prefix)).filter(({ key }) => !key.endsWith("/"));
+  }
+
+  async #listAll(prefix: string): Promise<StoredObject[]> {
     const found: StoredObject[] = [];
     for await (const page of this.#pages({ "list-type": "2", prefix: this.#prefix + prefix })) {
-      for (const xml of elementsIn(page, "Contents")) found.push(this.#objectIn(xml, "LastModified"));
+      for (const xml of sectionsIn(page, "Contents")) found.push(this.#objectIn(xml));
     }
-    return [...found, ...await this.#unfinished(prefix)];
+    for (const { key, uploadId } of await this.#uploads?.list(this.#prefix + prefix) ?? []) {
+      // An upload has stored nothing yet, so it has neither a size nor a time.
+      found.push({ key: key.slice(this.#prefix.length) + UPLOAD + uploadId, sizeBytes: 0, storedMs: 0 });
+    }
+    return found;
   }
 
-  /** Incomplete multipart uploads. Removing one frees its parts, which no other listing shows. */
-  async #unfinished(prefix: string): Promise<StoredObject[]> {
-    const query = { uploads: "", prefix: this.#prefix + prefix };
-    const page = await this.#ask({ method: "GET", key: "", query });
-    return elementsIn(page, "Upload").map((xml) => {
-      const upload = this.#objectIn(xml, "Initiated");
-      return { ...upload, key: upload.key + UPLOAD + elementsIn(xml, "UploadId")[0] };
-    });
-  }
-
-  #objectIn(xml: string, time: string): StoredObject {
-    const [key, stored, size] = ["Key", time, "Size"].map((name) => elementsIn(xml, name)[0]);
+  #objectIn(xml: string): StoredObject {
+    const [key, stored, size] = ["Key", "LastModified", "Size"].map((name) => elementsIn(xml, name)[0]);
     if (key === undefined || stored === undefined) {
       throw new StoreError("list objects: one has no key or no time");
     }
@@ -115,7 +130,7 @@ export class S3Store implements ObjectStore {
   async folders(): Promise<string[]> {
     const found: string[] = [];
     for await (const page of this.#pages({ "list-type": "2", prefix: this.#prefix, delimiter: "/" })) {
-      for (const xml of elementsIn(page, "CommonPrefixes")) {
+      for (const xml of sectionsIn(page, "CommonPrefixes")) {
         found.push(elementsIn(xml, "Prefix")[0]!.slice(this.#prefix.length, -1));
       }
     }
@@ -124,11 +139,14 @@ export class S3Store implements ObjectStore {
 
   async *#pages(query: Readonly<Record<string, string>>): AsyncGenerator<string> {
     let next: string | undefined;
+    let position = {};
     do {
-      const token = next === undefined ? {} : { "continuation-token": next };
-      const page = await this.#ask({ method: "GET", key: "", query: { ...query, ...token } });
+      const page = await this.#client.text({ method: "GET", key: "", query: { ...query, ...position } });
+      // Older releases of Ceph answer with version 1 of the listing, which goes on from a marker.
+      const [token] = elementsIn(page, "NextContinuationToken");
+      const following = token ?? elementsIn(page, "NextMarker")[0];
+      position = { [token === undefined ? "marker" : "continuation-token"]: following };
       // Objects that a listing lacks count as deleted, so an incomplete listing must fail.
-      const [following] = elementsIn(page, "NextContinuationToken");
       const isLast = elementsIn(page, "IsTruncated")[0] !== "true";
       if (
         !isAnswer(page, "ListBucketResult") || (!isLast && (following === undefined || following === next))
@@ -142,28 +160,20 @@ export class S3Store implements ObjectStore {
 
   async remove(key: string): Promise<void> {
     const [name, uploadId] = (this.#prefix + key).split(UPLOAD);
-    if (uploadId !== undefined) return await this.#abort(name!, uploadId);
-    await this.#client.send({ method: "DELETE", key: name! });
-  }
-
-  /** An upload may be gone: by a rule of the bucket, or by an earlier request whose answer was lost. */
-  async #abort(key: string, uploadId: string): Promise<void> {
+    if (uploadId !== undefined) return await this.#uploads?.abort({ key: name!, uploadId });
     try {
-      await this.#client.send({ method: "DELETE", key, query: { uploadId } });
+      await this.#client.send({ method: "DELETE", key: name! });
     } catch (error) {
+      // Google Cloud Storage refuses to delete an object that is absent.
       if (!(error instanceof StoreError && error.isMissing)) throw error;
     }
   }
 
   async removeFolder(prefix: string): Promise<void> {
-    const objects = await this.list(prefix);
+    const objects = await this.#listAll(prefix);
     for (let at = 0; at < objects.length; at += PARALLEL_REMOVALS) {
       await Promise.all(objects.slice(at, at + PARALLEL_REMOVALS).map(({ key }) => this.remove(key)));
     }
-  }
-
-  async #ask(request: Parameters<S3Client["send"]>[0]): Promise<string> {
-    return new TextDecoder().decode((await this.#client.send(request)).body);
   }
 }
 

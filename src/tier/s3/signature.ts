@@ -3,13 +3,7 @@
 import { createHash, createHmac } from "node:crypto";
 
 import { compareTexts } from "../../core/lists.ts";
-
-export interface AwsCredentials {
-  readonly accessKeyId: string;
-  readonly secretAccessKey: string;
-  /** Of credentials that are given for a while. */
-  readonly sessionToken?: string | undefined;
-}
+import type { AwsCredentials } from "../../platform/aws.ts";
 
 export interface SignedRequest {
   readonly method: string;
@@ -27,7 +21,7 @@ export interface SigningOptions {
   readonly nowMs: number;
 }
 
-/** Every batch in a body has a checksum, and a hash of it all would hold up the loop. */
+/** The signed Content-MD5 covers the body; a second hash would double the work. */
 const UNSIGNED = "UNSIGNED-PAYLOAD";
 const HASH_OF_NOTHING = "e3b0c44298fc1c149afbf4c8996fb92427ae41e4649b934ca495991b7852b855";
 
@@ -48,7 +42,7 @@ export function signedHeaders(request: SignedRequest, options: SigningOptions): 
   const canonical = [
     request.method,
     request.url.pathname,
-    [...request.url.searchParams].sort(byName).map((pair) => pair.map(encodePart).join("=")).join("&"),
+    encodeQuery([...request.url.searchParams]),
     ...signed.map(([name, value]) => `${name}:${value.trim()}`),
     "",
     names,
@@ -67,6 +61,11 @@ export function signedHeaders(request: SignedRequest, options: SigningOptions): 
 /** A key as it stands in the path of a URL. */
 export function encodeKey(key: string): string {
   return key.split("/").map(encodePart).join("/");
+}
+
+/** A query as it is signed. It is sent in the same form, because services differ in what `+` means. */
+export function encodeQuery(pairs: readonly [string, string][]): string {
+  return pairs.toSorted(byName).map((pair) => pair.map(encodePart).join("=")).join("&");
 }
 
 function encodePart(text: string): string {

@@ -1,14 +1,9 @@
-/** Credentials for a while. They are renewed before they end, and requests go on with the old ones meanwhile. */
+/** Caches credentials. They are renewed before they expire, and requests go on with the old ones meanwhile. */
 
+import type { Logger } from "../../core/logger.ts";
+import type { AwsCredentials, IssuedCredentials } from "../../platform/aws.ts";
 import type { Clock } from "../../platform/platform.ts";
 import { StoreError } from "../object_store.ts";
-import type { AwsCredentials } from "./signature.ts";
-
-export interface IssuedCredentials {
-  readonly credentials: AwsCredentials;
-  /** How long they are good for, in milliseconds. */
-  readonly lifetimeMs: number;
-}
 
 /** How long before their end they are renewed, or a quarter of their life if that is less. */
 const RENEW_MS = 5 * 60_000;
@@ -17,6 +12,7 @@ const RETRY_MS = 10_000;
 
 export class TemporaryCredentials {
   readonly #clock: Clock;
+  readonly #logger: Pick<Logger, "warn"> | null;
   readonly #request: () => Promise<IssuedCredentials>;
   #credentials: AwsCredentials | null = null;
   /** By the monotonic clock. */
@@ -25,8 +21,12 @@ export class TemporaryCredentials {
   #requesting: Promise<AwsCredentials> | null = null;
 
   /** `request` rejects with StoreError. */
-  constructor(clock: Clock, request: () => Promise<IssuedCredentials>) {
+  constructor(
+    { clock, logger }: { readonly clock: Clock; readonly logger: Pick<Logger, "warn"> | null },
+    request: () => Promise<IssuedCredentials>,
+  ) {
     this.#clock = clock;
+    this.#logger = logger;
     this.#request = request;
   }
 
@@ -35,21 +35,25 @@ export class TemporaryCredentials {
     const nowMs = this.#clock.monotonicMs();
     const credentials = nowMs < this.#endMs ? this.#credentials : null;
     if (credentials !== null && nowMs < this.#renewFromMs) return credentials;
-    this.#requesting ??= this.#renew().finally(() => this.#requesting = null);
-    if (credentials === null) return await this.#requesting;
+    if (credentials === null) return await (this.#requesting ??= this.#renew());
+    if (this.#requesting !== null) return credentials;
+    this.#requesting = this.#renew();
     this.#requesting.catch((error) => {
       if (!(error instanceof StoreError)) throw error;
+      this.#logger?.warn("could not renew the credentials for remote storage", { reason: error.message });
       this.#renewFromMs = this.#clock.monotonicMs() + RETRY_MS;
     });
     return credentials;
   }
 
   async #renew(): Promise<AwsCredentials> {
-    const { credentials, lifetimeMs } = await this.#request();
+    const { accessKeyId, secretAccessKey, sessionToken, expiration } = await this.#request()
+      .finally(() => this.#requesting = null);
+    const lifetimeMs = (expiration?.getTime() || Infinity) - this.#clock.wallMs();
     const nowMs = this.#clock.monotonicMs();
     this.#endMs = nowMs + Math.max(lifetimeMs, RETRY_MS);
     this.#renewFromMs = this.#endMs - Math.min(RENEW_MS, lifetimeMs / 4);
-    return this.#credentials = credentials;
+    return this.#credentials = { accessKeyId, secretAccessKey, sessionToken };
   }
 
   /** Has the next request ask for others. */

@@ -2,7 +2,14 @@
 
 /** The texts of all elements of that name. */
 export function elementsIn(xml: string, name: string): string[] {
-  return [...xml.matchAll(new RegExp(`<${name}>(.*?)</${name}>`, "gs"))].map(([, text]) => unescaped(text!));
+  return sectionsIn(xml, name).map(unescaped);
+}
+
+/** The content of all elements of that name, as XML. */
+export function sectionsIn(xml: string, name: string): string[] {
+  return [...xml.matchAll(new RegExp(`<${name}(?:\\s[^<>]*[^<>/])?>(.*?)</${name}>`, "gs"))].map(([, text]) =>
+    text!
+  );
 }
 
 /** Whether it is such an answer, to its end: what else comes with status 200, a proxy may have written. */

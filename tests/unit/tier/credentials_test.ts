@@ -1,177 +1,141 @@
-/** Credentials for S3, from where Amazon's tools have them. The variables name services on this machine only. */
+/** The choice and renewal of credentials for S3. No provider here sends a request. */
 
 import assert from "node:assert/strict";
 import { loadConfig } from "../../../src/config/load.ts";
-import { StoreError } from "../../../src/tier/object_store.ts";
-import { type Asked, finderIn, mockService } from "../../harness/amazon_mock.ts";
+import { awsProviders } from "../../../src/platform/adapters/aws_providers.ts";
+import { denoPlatform } from "../../../src/platform/adapters/deno.ts";
+import type { IssuedCredentials } from "../../../src/platform/aws.ts";
+import { CredentialFinder, type CredentialSources } from "../../../src/tier/s3/credentials.ts";
+import { contentOf } from "../../../src/tier/object_store.ts";
+import { openBucket } from "../../../src/tier/s3/open_bucket.ts";
+import { temporaryDirectory } from "../../harness/broker.ts";
+import { mockBucket } from "../../harness/bucket_mock.ts";
 import { until } from "../../harness/eventually.ts";
 import { ManualTime } from "../../harness/log_world.ts";
+import { NO_SOURCES } from "../../harness/s3_server.ts";
 
-const PROFILES = "[default]\naws_access_key_id = one\naws_secret_access_key=1\n\n[profile work]\r\n" +
-  "aws_access_key_id=two\r\naws_secret_access_key = 2==\r\naws_session_token=t\r\n";
-const NO_INSTANCE = { AWS_EC2_METADATA_DISABLED: "true" };
 const HOUR_MS = 3_600_000;
+const CONTAINER = { container: { url: "http://127.0.0.1/pod", token: null, tokenFile: null } };
 
-const endIn = (lifetimeMs: number) => new Date(Date.now() + lifetimeMs).toISOString();
-
-function inJson(id: string, lifetimeMs = HOUR_MS): Response {
-  const Expiration = endIn(lifetimeMs);
-  return Response.json({ AccessKeyId: id, SecretAccessKey: "secret", Token: "token", Expiration });
-}
-
-/** What {@link inJson} gives. */
-const keysOf = (id: string) => ({ accessKeyId: id, secretAccessKey: "secret", sessionToken: "token" });
-
-function instance({ what }: Asked): Response {
-  if (what === "PUT /latest/api/token") return new Response("proof");
-  if (what === "GET /latest/meta-data/iam/security-credentials/") return new Response("archivist\n");
-  return what.endsWith("/archivist") ? inJson("instance") : new Response("", { status: 404 });
-}
-
-Deno.test("s3: credentials come from the profile that is asked for, or the error says where they were looked for", async () => {
-  const files = { "/home/.aws/credentials": PROFILES, "/other": "[default]\n" };
-  const find = async (environment: Readonly<Record<string, string>>) => {
-    const { finder } = await finderIn({ HOME: "/home", ...NO_INSTANCE, ...environment }, { files });
-    return await finder.find();
+/** All sources answer with `source.answer`; only the parser of profiles is AWS's. */
+function finderOf(sources: Partial<CredentialSources>) {
+  const time = new ManualTime();
+  const source = {
+    asked: 0,
+    answer: (): Promise<IssuedCredentials> =>
+      Promise.resolve({
+        ...{ accessKeyId: String(source.asked), secretAccessKey: "secret" },
+        expiration: new Date(time.clock.wallMs() + HOUR_MS),
+      }),
   };
-  assert.deepEqual(await find({}), { accessKeyId: "one", secretAccessKey: "1", sessionToken: undefined });
-  assert.deepEqual(await find({ AWS_PROFILE: "work" }), {
-    ...{ accessKeyId: "two", secretAccessKey: "2==", sessionToken: "t" },
+  const ask = () => {
+    source.asked++;
+    return source.answer();
+  };
+  const warnings: string[] = [];
+  const finder = new CredentialFinder({ ...NO_SOURCES, ...sources }, {
+    ...{ disk: denoPlatform().disk, clock: time.clock, timers: time },
+    aws: { ...awsProviders, ofProfile: ask, ofWebIdentity: ask, ofContainer: ask, ofInstance: ask },
+    logger: { warn: (message) => warnings.push(message) },
   });
-  const missing = new StoreError('/home/.aws/credentials has no keys for the profile "other"');
-  await assert.rejects(find({ AWS_PROFILE: "other" }), missing);
-  const places =
-    "there are no credentials for remote storage: AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY are " +
-    "not set, nor is AWS_WEB_IDENTITY_TOKEN_FILE; WHY; AWS_CONTAINER_CREDENTIALS_FULL_URI is not set; " +
-    "instances are not asked";
-  for (
-    const [file, why] of [["/nowhere", "does not exist"], ["/other", 'has no keys for the profile "default"']]
-  ) {
-    const message = places.replace("WHY", `${file} ${why}`);
-    await assert.rejects(find({ AWS_SHARED_CREDENTIALS_FILE: file! }), new StoreError(message));
+  return { finder, time, source, warnings, now: async () => (await finder.find()).accessKeyId };
+}
+
+function fileWith(text: string): string {
+  const file = `${temporaryDirectory()}/config`;
+  Deno.writeTextFileSync(file, text);
+  return file;
+}
+
+Deno.test("s3: credentials are renewed before they expire, and nobody waits for that", async () => {
+  const { now, time, source, warnings } = finderOf(CONTAINER);
+  assert.deepEqual(await Promise.all([now(), now(), now()]), ["1", "1", "1"]);
+  time.advance(HOUR_MS - 6 * 60_000);
+  assert.equal(await now(), "1");
+  assert.equal(source.asked, 1);
+  time.advance(2 * 60_000);
+  const { answer } = source;
+  const held = Promise.withResolvers<IssuedCredentials>();
+  source.answer = () => held.promise;
+  assert.deepEqual([await now(), await now()], ["1", "1"]);
+  await until(() => source.asked === 2, "the second request");
+  held.reject(new Error("403"));
+  await until(() => warnings.length === 1, "the warning");
+  // After a refusal the old ones go on, and the source is asked again only after a while.
+  source.answer = answer;
+  assert.equal(await now(), "1");
+  time.advance(10_000);
+  await until(async () => await now() === "3", "the next credentials");
+  source.answer = () => held.promise;
+  time.advance(HOUR_MS + 1000);
+  await assert.rejects(now(), /^StoreError: credentials of the container from http:\S+: 403$/);
+});
+
+Deno.test("s3: a source that does not answer keeps nobody waiting long", async () => {
+  const { now, time, source } = finderOf(CONTAINER);
+  source.answer = () => new Promise(() => {});
+  const found = now();
+  await until(() => source.asked === 1, "the request");
+  time.advance(30_000);
+  await assert.rejects(found, /no answer within 30000 ms/);
+});
+
+Deno.test("s3: a profile is asked again when its file changes, or when the bucket says that it has expired", async () => {
+  const credentialsFile = fileWith("[default]\naws_access_key_id = one\n");
+  const { now, finder } = finderOf({ credentialsFile });
+  assert.deepEqual([await now(), await now()], ["1", "1"]);
+  Deno.writeTextFileSync(credentialsFile, "[default]\naws_access_key_id = two\n");
+  assert.equal(await now(), "2");
+  finder.renew();
+  assert.equal(await now(), "3");
+});
+
+Deno.test("s3: a profile that cannot be used is an error, and no other source is asked", async () => {
+  const keys = "[default]\naws_access_key_id = one\n";
+  const ofInstance = "[default]\nrole_arn = a\nsource_profile = b\n[profile b]\nrole_arn = b\n" +
+    "credential_source = Ec2InstanceMetadata\n";
+  const unusable = [
+    [{ configFile: fileWith(keys), profile: "other" }, /profile "other" has no credentials in .*config$/],
+    [{ configFile: fileWith([...keys].join("\0")) }, /config is not UTF-8/],
+    [{ configFile: fileWith(keys.replaceAll("\n", "\r")) }, /only carriage returns/],
+    [{ configFile: temporaryDirectory() }, /^StoreError: credentials for remote storage: /],
+    [{ configFile: fileWith(ofInstance) }, /instance metadata is disabled/],
+  ] as const;
+  for (const [sources, reason] of unusable) {
+    const { now, source } = finderOf({ ...CONTAINER, ...sources });
+    await assert.rejects(now(), reason);
+    assert.equal(source.asked, 0);
   }
 });
 
-Deno.test("s3: a web identity takes its role, with the token that is in the file now", async () => {
-  await using service = mockService(() =>
-    new Response(
-      `<AssumeRoleWithWebIdentityResponse xmlns="https://sts.amazonaws.com/doc/2011-06-15/"><Credentials>` +
-        `<AccessKeyId>role</AccessKeyId><SecretAccessKey>secret</SecretAccessKey>` +
-        `<SessionToken>token</SessionToken><Expiration>${endIn(HOUR_MS)}</Expiration></Credentials>` +
-        `</AssumeRoleWithWebIdentityResponse>`,
-    )
-  );
-  const environment = {
-    ...{ HOME: "/home", AWS_ENDPOINT_URL_STS: service.url, AWS_ROLE_ARN: "arn:aws:iam::1:role/archivist" },
-    ...{ AWS_WEB_IDENTITY_TOKEN_FILE: "/token", AWS_ROLE_SESSION_NAME: "node-1", ...NO_INSTANCE },
+Deno.test("s3: the endpoint and the region of a profile count where no config has them", async () => {
+  await using bucket = mockBucket();
+  const platform = denoPlatform();
+  const onlyBucket = (request: Request) => {
+    assert.equal(new URL(request.url).origin, bucket.endpoint);
+    return fetch(request);
   };
-  const files = { "/token": "first+&\n", "/home/.aws/credentials": PROFILES };
-  const { finder, disk } = await finderIn(environment, { files });
-  assert.deepEqual(await finder.find(), keysOf("role"));
-  await disk.writeFileAtomic("/token", new TextEncoder().encode("second"));
-  finder.renew();
-  await finder.find();
-  const sent = service.asked.map(({ body }) => Object.fromEntries(new URLSearchParams(body)));
-  const common = {
-    ...{ Action: "AssumeRoleWithWebIdentity", Version: "2011-06-15", RoleSessionName: "node-1" },
-    RoleArn: "arn:aws:iam::1:role/archivist",
-  };
-  assert.deepEqual(sent, ["first+&", "second"].map((WebIdentityToken) => ({ ...common, WebIdentityToken })));
-});
-
-Deno.test("s3: a container shows its token and gets credentials, and an instance those of its role", async () => {
-  await using service = mockService((asked) =>
-    asked.what === "GET /of/pod?a=1" ? inJson("container") : instance(asked)
-  );
-  const container = {
-    AWS_CONTAINER_CREDENTIALS_FULL_URI: `${service.url}/of/pod?a=1`,
-    AWS_CONTAINER_AUTHORIZATION_TOKEN_FILE: "/token",
-  };
-  const metadata = { AWS_EC2_METADATA_SERVICE_ENDPOINT: service.url };
-  const pod = await finderIn({ ...container, ...metadata }, { files: { "/token": "who\n" } });
-  assert.deepEqual(await pod.finder.find(), keysOf("container"));
-  assert.deepEqual(service.asked.map(({ headers }) => headers.get("authorization")), ["who"]);
-  const machine = await finderIn(metadata);
-  assert.deepEqual(await machine.finder.find(), keysOf("instance"));
-  assert.deepEqual(service.asked.slice(2).map(({ headers }) => headers.get("x-aws-ec2-metadata-token")), [
-    "proof",
-    "proof",
-  ]);
-});
-
-Deno.test("s3: credentials are renewed before they end, and nobody waits for that", async () => {
-  let count = 0;
-  let answer = (): Response | Promise<Response> => inJson(String(++count));
-  await using service = mockService(() => answer());
-  const { finder, time } = await finderIn({
-    AWS_CONTAINER_CREDENTIALS_FULL_URI: service.url,
-    ...NO_INSTANCE,
-  });
-  const now = async () => (await finder.find()).accessKeyId;
-  const answers = await Promise.all([now(), now(), now()]);
-  assert.deepEqual(answers, ["1", "1", "1"]);
-  time.advance(HOUR_MS - 6 * 60_000);
-  assert.equal(await now(), "1");
-  assert.equal(service.asked.length, 1);
-  time.advance(2 * 60_000);
-  const held = Promise.withResolvers<Response>();
-  answer = () => held.promise;
-  assert.equal(await now(), "1");
-  held.resolve(new Response("", { status: 403 }));
-  // After a refusal the old ones go on, and the service is asked again only after a while.
-  await until(() => service.asked.length === 2, "the second question");
-  answer = () => inJson(String(++count));
-  await until(async () => {
-    time.advance(10_000);
-    return await now() === "2";
-  }, "the next credentials");
-  answer = () => new Response("", { status: 403 });
-  time.advance(HOUR_MS + 1000);
-  await assert.rejects(now(), /^StoreError: credentials of the container from http:\/\/127.0.0.1:\d+: 403$/);
-});
-
-Deno.test("s3: a source that is named and fails is an error, and no other is asked", async () => {
-  const refusal = "<Error><Code>AccessDenied</Code><Message>Not you.</Message></Error>";
-  await using service = mockService(() => new Response(refusal, { status: 403 }));
-  const metadata = { AWS_EC2_METADATA_SERVICE_ENDPOINT: service.url };
-  const role = {
-    ...{ AWS_WEB_IDENTITY_TOKEN_FILE: "/token", AWS_ROLE_ARN: "arn:1", AWS_ENDPOINT_URL_STS: service.url },
-  };
-  const files = { "/token": "who" };
-  const identity = await finderIn({ ...metadata, ...role }, { files });
-  await assert.rejects(
-    identity.finder.find(),
-    new StoreError(`credentials of arn:1 from ${service.url}: 403 AccessDenied: Not you.`),
-  );
-  const noFile = await finderIn({ ...metadata, ...role });
-  await assert.rejects(noFile.finder.find(), /^StoreError: credentials for remote storage: .*\/token/);
-  const container = { AWS_CONTAINER_CREDENTIALS_FULL_URI: `${service.url}/pod` };
-  const pod = await finderIn({ ...metadata, ...container });
-  await assert.rejects(pod.finder.find(), /^StoreError: credentials of the container from .*\/pod: 403 /);
-  assert.deepEqual(service.asked.map(({ what }) => what), ["POST /", "GET /pod"]);
-});
-
-Deno.test("s3: a service that is busy is asked again, and one that does not answer keeps nobody waiting long", async () => {
-  let isBusy = true;
-  await using service = mockService((asked) => {
-    const answer = isBusy ? new Response("", { status: 503 }) : instance(asked);
-    isBusy = false;
-    return answer;
-  });
-  const metadata = { AWS_EC2_METADATA_SERVICE_ENDPOINT: service.url };
-  assert.deepEqual(await (await finderIn(metadata)).finder.find(), keysOf("instance"));
-
-  const released = Promise.withResolvers<Response>();
-  await using silent = mockService(() => released.promise);
-  const time = new ManualTime();
-  const slow = await finderIn({ AWS_EC2_METADATA_SERVICE_ENDPOINT: silent.url }, { timers: time });
-  const found = slow.finder.find();
-  await until(() => silent.asked.length === 1, "the question");
-  slow.time.advance(1000);
-  time.advance(1000);
-  const where = `a token for the instance's role from ${silent.url}/latest/api/token`;
-  await assert.rejects(found, ({ message }) => message.endsWith(`; ${where}: no answer within 1000 ms`));
-  released.resolve(new Response(""));
+  const url = `endpoint_url = ${bucket.endpoint}`;
+  for (
+    const [region, rest] of [[null, url], ["set", `services = own\n[services own]\ns3 =\n  ${url}`]] as const
+  ) {
+    const configFile = fileWith(
+      `[default]\naws_access_key_id=a\naws_secret_access_key=b\nregion=auto\n${rest}`,
+    );
+    const store = openBucket(
+      {
+        url: "s3://archive",
+        region,
+        endpoint: null,
+        isPathStyle: true,
+        credentials: { ...NO_SOURCES, configFile },
+      },
+      { ...platform, http: { ...platform.http!, fetch: onlyBucket } },
+      { authorities: null, logger: null },
+    );
+    await store.put("a", contentOf(new Uint8Array(1)));
+  }
+  assert.deepEqual([...bucket.signers], ["a auto", "a set"]);
 });
 
 Deno.test("s3: Amazon's variables say where credentials are, and a path means the container's own endpoint", async () => {

@@ -22,14 +22,15 @@ function bucketOf(...answers: readonly ((request: Request) => Response)[]) {
   const seen = { renewed: 0 };
   const client = new S3Client({
     ...{ http, clock: time.clock, timers: time, random: systemRandom, bucket: "archive", isPathStyle: true },
-    region: "us-east-1",
-    endpointOf: (region) => `https://s3.${region}.example`,
+    locate: () => Promise.resolve({ region: undefined, endpoint: undefined }),
     credentials: {
       find: () => Promise.resolve({ accessKeyId: "id", secretAccessKey: "secret" }),
       renew: () => seen.renewed++ === 0,
     },
   });
-  return { store: new S3Store(client, "kafka/"), asked, time, seen };
+  const warnings: string[] = [];
+  const logger = { warn: (message: string) => warnings.push(message) };
+  return { store: new S3Store(client, "kafka/", { logger, clock: time.clock }), asked, time, seen, warnings };
 }
 
 const error = (status: number, code: string, headers = {}, more = "") => () =>
@@ -47,7 +48,7 @@ Deno.test("s3: a bucket in another region is found there, and asked there from t
     assert.equal(textOf(await store.get("a")), "here");
     await store.get("b");
     assert.deepEqual(asked.map(({ url }) => new URL(url).host), [
-      ...["s3.us-east-1.example", "s3.eu-west-3.example", "s3.eu-west-3.example"],
+      ...["s3.us-east-1.amazonaws.com", "s3.eu-west-3.amazonaws.com", "s3.eu-west-3.amazonaws.com"],
     ]);
     assert.match(asked[2]!.headers.get("authorization")!, /\/eu-west-3\/s3\//);
   }
@@ -60,7 +61,7 @@ Deno.test("s3: a service that cannot be reached is named with its host", async (
   const { store } = bucketOf(() => {
     throw new Error("the name cannot be resolved");
   });
-  await assert.rejects(store.get("a"), /s3:\/\/archive\/kafka\/a at s3\.us-east-1\.example: the name cannot/);
+  await assert.rejects(store.get("a"), /s3:\/\/archive\/kafka\/a at s3\.us-east-1\.amazonaws\.com: the name/);
 });
 
 Deno.test("s3: a clock that is wrong by a day does not keep anybody from the bucket", async () => {
@@ -168,4 +169,77 @@ Deno.test("s3: an upload counts only when the service says that it is complete",
     await assert.rejects(store.put("a", large), reason);
     assert.deepEqual(asked.map(({ method }) => method), ["POST", "PUT", "PUT", "POST", "DELETE"]);
   }
+});
+
+Deno.test("s3: a listing of uploads that fails is logged once, fails no listing, and is tried again in an hour", async () => {
+  for (
+    const failure of [
+      error(403, "AccessDenied"),
+      error(501, "NotImplemented"),
+      error(503, "SlowDown"),
+      content("<html>"),
+    ]
+  ) {
+    const isOfUploads = ({ url }: Request) => url.includes("uploads=");
+    const { store, asked, time, warnings } = bucketOf((request) =>
+      isOfUploads(request) ? failure() : page(["t/a"])()
+    );
+    for (const _ of [1, 2]) assert.deepEqual((await store.list("t/")).map(({ key }) => key), ["t/a"]);
+    assert.equal(asked.filter(isOfUploads).length, 1);
+    assert.equal(warnings.length, 1);
+    time.advance(3_600_000);
+    await store.list("t/");
+    assert.equal(asked.filter(isOfUploads).length, 2);
+  }
+});
+
+Deno.test("s3: an upload that may not be aborted is logged, and the objects beside it are removed", async () => {
+  const upload = "<Upload><Key>kafka/t/b</Key><UploadId>1</UploadId></Upload>";
+  const { store, asked, warnings } = bucketOf(
+    page(["t/a"]),
+    content(`<ListMultipartUploadsResult>${upload}</ListMultipartUploadsResult>`),
+    ({ url }) => url.includes("uploadId=") ? error(403, "AccessDenied")() : content("")(),
+  );
+  await store.removeFolder("t/");
+  assert.equal(asked.filter(({ method }) => method === "DELETE").length, 2);
+  assert.match(warnings.join(), /^could not abort unfinished uploads/);
+});
+
+Deno.test("s3: the page of a proxy with status 200 is no stored object, nor a stored part", async () => {
+  const login = content("<html>Sign in to this network</html>");
+  await assert.rejects(bucketOf(login).store.put("a", contentOf(new Uint8Array(1))), /without an ETag/);
+  const { store } = bucketOf(content("<UploadId>1</UploadId>"), login);
+  await assert.rejects(store.put("a", contentOf(new Uint8Array(9 * 1024 * 1024))), /part 1 has no ETag/);
+});
+
+Deno.test("s3: a throttled request waits a second, or as long as the service asks within a limit", async () => {
+  for (
+    const [headers, waitMs] of [[{}, 1000], [{ "retry-after": "3" }, 3000], [
+      { "retry-after": "999" },
+      5000,
+    ]] as const
+  ) {
+    const { store, time } = bucketOf(error(429, "SlowDown", headers), content("here"));
+    const pauses: number[] = [];
+    time.sleep = (delayMs = 0) => Promise.resolve(void pauses.push(delayMs));
+    await store.get("a");
+    assert.deepEqual(pauses, [waitMs]);
+  }
+});
+
+Deno.test("s3: a listing goes on after an empty page, and its keys are unescaped once", async () => {
+  const { store } = bucketOf(page([], goesOn("1")), page(["t/a&amp;lt;"]), noUploads);
+  assert.deepEqual((await store.list("t/")).map(({ key }) => key), ["t/a&lt;"]);
+});
+
+Deno.test("s3: an upload that the service forgot after a lost answer fails as one that may be repeated", async () => {
+  const part = content("", { etag: '"1"' });
+  const { store } = bucketOf(
+    content("<UploadId>1</UploadId>"),
+    part,
+    part,
+    error(502, ""),
+    error(404, "NoSuchUpload"),
+  );
+  await assert.rejects(store.put("a", contentOf(new Uint8Array(9 * 1024 * 1024))), { isMissing: false });
 });

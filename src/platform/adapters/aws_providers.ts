@@ -1,0 +1,82 @@
+/** AWS's own credential providers. Each is loaded at its first use. */
+
+import process from "node:process";
+import type { AwsProviders, ContainerEndpoint, ProfileFiles } from "../aws.ts";
+
+const TOKEN_SERVICE_MS = 10_000;
+const CONTAINER_MS = 2_000;
+/** Outside of EC2 the address may not answer at all. */
+const INSTANCE_MS = 1_000;
+const RETRIES = 2;
+
+export const awsProviders: AwsProviders = {
+  async profiles(files) {
+    const { parseKnownFiles } = await import("@smithy/core/config");
+    return await parseKnownFiles(fileOptions(files));
+  },
+
+  async ofProfile(profile, files, { tokenService, container, instanceEndpoint }) {
+    const { fromIni } = await import("@aws-sdk/credential-provider-ini");
+    // An endpoint in `clientConfig` would also get the requests for single sign-on.
+    setVariable("AWS_ENDPOINT_URL_STS", tokenService.endpoint);
+    setVariable("AWS_EC2_METADATA_SERVICE_ENDPOINT", instanceEndpoint);
+    return await fromIni({
+      profile,
+      ...fileOptions(files),
+      ...(container === null ? {} : containerOptions(container)),
+      clientConfig: { requestHandler: await requestHandler() },
+      parentClientConfig: {
+        profile,
+        ...(tokenService.region === null ? {} : { region: tokenService.region }),
+      },
+    })();
+  },
+
+  async ofWebIdentity({ roleArn, sessionName, token }, { endpoint, region }) {
+    const { fromWebToken } = await import("@aws-sdk/credential-provider-web-identity");
+    return await fromWebToken({
+      ...{ roleArn, roleSessionName: sessionName, webIdentityToken: token },
+      clientConfig: {
+        requestHandler: await requestHandler(),
+        ...(endpoint === null ? {} : { endpoint }),
+        ...(region === null ? {} : { region }),
+      },
+    })();
+  },
+
+  async ofContainer(container) {
+    const { fromHttp } = await import("@aws-sdk/credential-provider-http");
+    return await fromHttp({ ...containerOptions(container), timeout: CONTAINER_MS, maxRetries: RETRIES })();
+  },
+
+  async ofInstance(endpoint) {
+    const { fromInstanceMetadata } = await import("@smithy/credential-provider-imds");
+    setVariable("AWS_EC2_METADATA_SERVICE_ENDPOINT", endpoint);
+    return await fromInstanceMetadata({ timeout: INSTANCE_MS, maxRetries: RETRIES })();
+  },
+};
+
+/** An empty text keeps a provider from using its own default. */
+function fileOptions({ credentialsFile, configFile }: ProfileFiles) {
+  return { filepath: credentialsFile ?? "", configFilepath: configFile ?? "", ignoreCache: true };
+}
+
+function containerOptions({ url, token }: ContainerEndpoint) {
+  return {
+    awsContainerCredentialsFullUri: url,
+    awsContainerCredentialsRelativeUri: "",
+    awsContainerAuthorizationToken: token ?? "",
+    awsContainerAuthorizationTokenFile: "",
+  };
+}
+
+/** Passes on a config that the providers take only from the environment. */
+function setVariable(name: string, value: string | null): void {
+  if (value !== null) process.env[name] = value;
+}
+
+/** Unlike the providers' default, `fetch` follows HTTPS_PROXY, as the requests to the bucket do. */
+async function requestHandler() {
+  const { FetchHttpHandler } = await import("@smithy/fetch-http-handler");
+  return new FetchHttpHandler({ requestTimeout: TOKEN_SERVICE_MS });
+}

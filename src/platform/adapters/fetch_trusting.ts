@@ -1,0 +1,19 @@
+/** Sends HTTPS requests that trust further authorities. Each runtime has its own option for that. */
+
+import { rootCertificates } from "node:tls";
+import { httpsRequest } from "./https_request.ts";
+
+/** A client keeps its connections, so there is one for each set of authorities. */
+const denoClients = new Map<string, Deno.HttpClient>();
+
+/** `authorities` are certificates in PEM. Follows no redirects. */
+export function fetchTrusting(request: Request, authorities: string): Promise<Response> {
+  if ("Deno" in globalThis) {
+    const client = denoClients.get(authorities) ?? Deno.createHttpClient({ caCerts: [authorities] });
+    denoClients.set(authorities, client);
+    return fetch(request, { redirect: "manual", client });
+  }
+  const trusted = [authorities, ...rootCertificates].join("\n");
+  if ("Bun" in globalThis) return fetch(request, { redirect: "manual", tls: { ca: trusted } } as RequestInit);
+  return httpsRequest(request, { key: null, chain: null, trusted });
+}

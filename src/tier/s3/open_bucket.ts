@@ -1,0 +1,42 @@
+/** From configs to the store in a bucket. */
+
+import { UsageError } from "../../core/errors.ts";
+import type { Logger } from "../../core/logger.ts";
+import type { Platform } from "../../platform/platform.ts";
+import { CredentialFinder, type CredentialSources } from "./credentials.ts";
+import { S3Client } from "./s3_client.ts";
+import { S3Store } from "./s3_store.ts";
+
+export interface BucketSettings {
+  /** `s3://BUCKET/PREFIX`. */
+  readonly url: string;
+  /** Null for that of the profile, or else Amazon's default; the same holds for `endpoint`. */
+  readonly region: string | null;
+  readonly endpoint: string | null;
+  readonly isPathStyle: boolean;
+  readonly credentials: CredentialSources;
+}
+
+export function openBucket(settings: BucketSettings, platform: Platform, { authorities, logger }: {
+  /** Certificates in PEM that are trusted beside those of the runtime. */
+  readonly authorities: string | null;
+  /** Null for those who only read: they do not look for unfinished uploads. */
+  readonly logger: Pick<Logger, "warn"> | null;
+}): S3Store {
+  const { http, aws, clock } = platform;
+  if (http === undefined || aws === undefined) {
+    throw new UsageError(`remote.storage.url: ${settings.url} needs HTTP, which is not here`);
+  }
+  const { host: bucket, pathname } = new URL(settings.url);
+  const credentials = new CredentialFinder(settings.credentials, { ...platform, aws, logger });
+  const client = new S3Client({
+    ...{ ...platform, bucket, credentials, isPathStyle: settings.isPathStyle },
+    http: authorities === null ? http : { fetch: (request) => http.fetch(request, { authorities }) },
+    async locate() {
+      const profile = await credentials.profile();
+      return { region: settings.region ?? profile?.region, endpoint: settings.endpoint ?? profile?.endpoint };
+    },
+  });
+  const prefix = pathname.replace(/^\/+|\/+$/g, "");
+  return new S3Store(client, prefix === "" ? "" : `${prefix}/`, logger && { logger, clock });
+}

@@ -1,0 +1,76 @@
+/**
+ * Lists and aborts incomplete multipart uploads, whose parts no other listing shows. This is housekeeping, which
+ * services and permissions support in very different ways: a failure is logged and fails nothing else.
+ */
+
+import type { Logger } from "../../core/logger.ts";
+import type { Clock } from "../../platform/platform.ts";
+import { StoreError } from "../object_store.ts";
+import type { S3Client } from "./s3_client.ts";
+import { elementsIn, isAnswer, sectionsIn } from "./xml.ts";
+
+/** Reads of stored records wait for the listing, so it gets one short try. */
+const LISTING = { tries: 1, timeoutMs: 5_000 };
+/** How long no uploads are listed after a failure. */
+const PAUSE_MS = 3_600_000;
+
+export interface HousekeepingParts {
+  readonly logger: Pick<Logger, "warn">;
+  readonly clock: Clock;
+}
+
+export interface Upload {
+  readonly key: string;
+  readonly uploadId: string;
+}
+
+export class UnfinishedUploads {
+  readonly #client: S3Client;
+  readonly #parts: HousekeepingParts;
+  #pausedUntilMs = -Infinity;
+
+  constructor(client: S3Client, parts: HousekeepingParts) {
+    this.#client = client;
+    this.#parts = parts;
+  }
+
+  /** The first page of the uploads below a prefix; later listings show the rest. */
+  async list(prefix: string): Promise<Upload[]> {
+    if (this.#isPaused) return [];
+    try {
+      const query = { uploads: "", prefix };
+      const page = await this.#client.text({ method: "GET", key: "", query, ...LISTING });
+      if (!isAnswer(page, "ListMultipartUploadsResult")) {
+        throw new StoreError(`list uploads of ${prefix}: the answer is no listing`);
+      }
+      return sectionsIn(page, "Upload").flatMap((xml) => {
+        const [[key], [uploadId]] = [elementsIn(xml, "Key"), elementsIn(xml, "UploadId")];
+        return key?.startsWith(prefix) && uploadId !== undefined ? [{ key, uploadId }] : [];
+      });
+    } catch (error) {
+      this.#pause("list", error);
+      return [];
+    }
+  }
+
+  async abort({ key, uploadId }: Upload): Promise<void> {
+    try {
+      await this.#client.send({ method: "DELETE", key, query: { uploadId } });
+    } catch (error) {
+      // A rule of the bucket, or an earlier request whose answer was lost, may have removed it.
+      if (!(error instanceof StoreError && error.isMissing)) this.#pause("abort", error);
+    }
+  }
+
+  get #isPaused(): boolean {
+    return this.#parts.clock.monotonicMs() < this.#pausedUntilMs;
+  }
+
+  #pause(action: string, error: unknown): void {
+    if (!(error instanceof StoreError)) throw error;
+    if (this.#isPaused) return;
+    this.#pausedUntilMs = this.#parts.clock.monotonicMs() + PAUSE_MS;
+    const message = `could not ${action} unfinished uploads in remote storage; the next try is in an hour`;
+    this.#parts.logger.warn(message, { reason: error.message });
+  }
+}
