@@ -7,7 +7,7 @@ import assert from "node:assert/strict";
 import { createHash } from "node:crypto";
 import { type Asked, mockService } from "../harness/amazon_mock.ts";
 import { temporaryDirectory } from "../harness/broker.ts";
-import { type BucketOptions, element, mockBucket, refusal } from "../harness/bucket_mock.ts";
+import { type BucketOptions, type Difference, element, mockBucket, refusal } from "../harness/bucket_mock.ts";
 import { TestAuthority } from "../harness/certificates.ts";
 import { runSluice } from "../harness/sluice_command.ts";
 import { mockTunnel } from "../harness/tunnel_mock.ts";
@@ -194,4 +194,27 @@ Deno.test("s3: a private authority is trusted when it is named, also behind a pr
   assert.ok(proxied.tunnels > 0);
   assert.deepEqual(refused.signers, []);
   assert.match(refused.stderr, /certificate/);
+});
+
+Deno.test("s3: a token service may have a private authority and be behind a proxy", async () => {
+  const authority = await TestAuthority.make();
+  const { key, certificate: cert } = await authority.issue("bucket");
+  // As in MinIO and Ceph, the bucket's server is the token service too.
+  const difference: Difference = (request, serve) =>
+    request.method === "POST"
+      ? answer({ what: "POST /", headers: request.headers, body: new TextDecoder().decode(request.body) })
+      : serve(request);
+  const { signers, stderr, tunnels } = await readBucket({
+    ...{ bucket: { tls: { key, cert }, difference }, hasProxy: true },
+    files: { "~/ca.pem": authority.identity.certificate },
+    env: {
+      ...WEB_IDENTITY,
+      AWS_ENDPOINT_URL_STS: "BUCKET",
+      AWS_CA_BUNDLE: "~/ca.pem",
+      NODE_EXTRA_CA_CERTS: "~/ca.pem",
+    },
+  });
+  assert.ok(signers.includes("role-of-who us-east-1"), stderr);
+  // The two clients trust different authorities, so they share no connection.
+  assert.ok(tunnels >= 2);
 });

@@ -3,7 +3,9 @@
 import { UsageError } from "../../core/errors.ts";
 import type { Logger } from "../../core/logger.ts";
 import type { Platform } from "../../platform/platform.ts";
+import { StoreError } from "../object_store.ts";
 import { CredentialFinder, type CredentialSources } from "./credentials.ts";
+import type { Profile } from "./profile.ts";
 import { S3Client } from "./s3_client.ts";
 import { S3Store } from "./s3_store.ts";
 
@@ -34,9 +36,15 @@ export function openBucket(settings: BucketSettings, platform: Platform, { autho
     http: authorities === null ? http : { fetch: (request) => http.fetch(request, { authorities }) },
     async locate() {
       const profile = await credentials.profile();
+      if (settings.endpoint === null && profile !== null) checkEndpoint(profile);
       return { region: settings.region ?? profile?.region, endpoint: settings.endpoint ?? profile?.endpoint };
     },
   });
   const prefix = pathname.replace(/^\/+|\/+$/g, "");
   return new S3Store(client, prefix === "" ? "" : `${prefix}/`, logger && { logger, clock });
+}
+
+function checkEndpoint({ name, endpoint }: Profile): void {
+  if (endpoint === undefined || /^https?:\/\/[^\/?#@\s]+\/?$/.test(endpoint)) return;
+  throw new StoreError(`endpoint_url of the profile "${name}": is "${endpoint}", wanted https://HOST[:PORT]`);
 }

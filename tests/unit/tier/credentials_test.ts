@@ -115,26 +115,24 @@ Deno.test("s3: the endpoint and the region of a profile count where no config ha
     assert.equal(new URL(request.url).origin, bucket.endpoint);
     return fetch(request);
   };
-  const url = `endpoint_url = ${bucket.endpoint}`;
-  for (
-    const [region, rest] of [[null, url], ["set", `services = own\n[services own]\ns3 =\n  ${url}`]] as const
-  ) {
+  const put = (region: string | null, settings: string) => {
     const configFile = fileWith(
-      `[default]\naws_access_key_id=a\naws_secret_access_key=b\nregion=auto\n${rest}`,
+      `[default]\naws_access_key_id=a\naws_secret_access_key=b\nregion=auto\n${settings}`,
     );
-    const store = openBucket(
-      {
-        url: "s3://archive",
-        region,
-        endpoint: null,
-        isPathStyle: true,
-        credentials: { ...NO_SOURCES, configFile },
-      },
+    const credentials = { ...NO_SOURCES, configFile };
+    return openBucket(
+      { url: "s3://archive", region, endpoint: null, isPathStyle: true, credentials },
       { ...platform, http: { ...platform.http!, fetch: onlyBucket } },
       { authorities: null, logger: null },
-    );
-    await store.put("a", contentOf(new Uint8Array(1)));
-  }
+    ).put("a", contentOf(new Uint8Array(1)));
+  };
+  const url = `endpoint_url = ${bucket.endpoint}`;
+  await put(null, url);
+  await put("set", `services = own\n[services own]\ns3 =\n  ${url}`);
+  await assert.rejects(
+    put(null, `${url}/path`),
+    /endpoint_url of the profile "default": is ".*path", wanted/,
+  );
   assert.deepEqual([...bucket.signers], ["a auto", "a set"]);
 });
 
