@@ -95,6 +95,8 @@ export const ownFields: Readonly<Record<string, readonly string[]>> = {
     '    bytesPerSecond: int64("0+"),',
     "  }),",
     '}, { nullable: "0+", default: null, tag: OWN_TAGS + 2 }),',
+    "/** The terms of remote storage that the broker knows and the metadata lack; null when it has no store. */",
+    'storeTerms: arrayOf(string, "0+", { nullable: "0+", default: null, tag: OWN_TAGS + 7 }),',
   ],
   BrokerHeartbeatResponse: [
     "/** Our own: requests the loads in the next heartbeat. */",

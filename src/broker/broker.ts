@@ -33,7 +33,7 @@ import { writeTxnMarkers } from "./handlers/27_write_txn_markers.ts";
 import type { ClientLogin } from "../security/sasl/client_login.ts";
 import { brokerHandlers } from "./handlers/index.ts";
 import { DirectoryAssignments } from "./directory_assignments.ts";
-import { BrokerLifecycle } from "./lifecycle.ts";
+import { BrokerLifecycle, type LifecycleOptions } from "./lifecycle.ts";
 import { BrokerMetrics } from "./metrics/broker_metrics.ts";
 import { isCordoned } from "./log_configs.ts";
 import { LogMoves } from "./log_moves.ts";
@@ -46,7 +46,7 @@ import { ProducerIds } from "./producer_ids.ts";
 import { type ReplicaEvents, ReplicaManager } from "./replica_manager.ts";
 import { Replication } from "./replication/replication.ts";
 import { SchemaChecks } from "./schema_checks.ts";
-import type { Tiering, TieringParts } from "./tiering/tiering.ts";
+import type { BrokerParts, Tiering } from "./tiering/tiering.ts";
 import { TopicDescriptions } from "./topic_descriptions.ts";
 import { TransactionCoordinator } from "./transactions/transaction_coordinator.ts";
 
@@ -72,7 +72,8 @@ export interface BrokerOptions {
   /** Validates changes of this broker's own configs, for checks that need this machine; null when they are valid. */
   readonly checkConfigs?: BrokerContext["checkConfigs"];
   /** Makes what moves segments to remote storage; left out where there is none. */
-  readonly tiering?: ((parts: Omit<TieringParts, "store" | "times">) => Tiering) | undefined;
+  readonly tiering?: ((parts: BrokerParts) => Tiering) | undefined;
+  readonly storeTerms?: LifecycleOptions["storeTerms"];
   /** The schema registry, for topics that have the schemas of their records checked. */
   readonly schemas: () => Promise<RegisteredSchemas>;
 }
@@ -179,8 +180,9 @@ export class Broker {
       },
     });
     const { nodeId, isInTouch } = this.#context;
-    this.#tiering = options.tiering?.({ nodeId, config, logger, platform, replicas, metadata, isInTouch }) ??
-      null;
+    const tellController = () => this.#lifecycle?.tell();
+    const parts = { nodeId, config, logger, platform, replicas, metadata, isInTouch, tellController };
+    this.#tiering = options.tiering?.(parts) ?? null;
     this.handlers = brokerHandlers(this.#context).map((one) => this.#context.quotas.measured(one));
     this.metrics = new BrokerMetrics(this.#context);
   }
@@ -433,6 +435,7 @@ export class Broker {
       logger,
       directories: () => this.#directories(),
       loads: () => this.#loads(),
+      storeTerms: this.#options.storeTerms,
       onRegistered: () => {
         this.#options.logs.noteBrokerEpoch(this.epoch);
         this.#publisher.catchUp();

@@ -41,6 +41,8 @@ export interface LifecycleOptions
   };
   /** The size and traffic of the partitions led here; only called when the controller asks. */
   readonly loads?: () => NonNullable<BrokerHeartbeatRequest["loads"]>;
+  /** The field of heartbeats with this name; null unless set. */
+  readonly storeTerms?: (() => BrokerHeartbeatRequest["storeTerms"]) | undefined;
   /** The broker has an epoch now. */
   readonly onRegistered: () => void;
   /** The controller has taken a heartbeat. */
@@ -272,6 +274,7 @@ export class BrokerLifecycle {
         fullLogDirs: full,
         slowLogDirs: slow,
         loads: this.#mustTellLoads ? this.#options.loads?.() ?? [] : null,
+        storeTerms: this.#options.storeTerms?.() ?? null,
       }, { timeoutMs: isFarewell ? FAREWELL_TIMEOUT_MS : Math.max(heartbeatIntervalMs * 2, 1_000) });
       if (response.errorCode === ErrorCode.STALE_BROKER_EPOCH && !isFarewell) {
         if (await this.#wasRemoved() && !this.#mayReturn()) {

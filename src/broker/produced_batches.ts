@@ -110,6 +110,10 @@ function tryAppend(
     const message = `produce: "${name}" belongs to the cluster whose remote storage this node only reads`;
     return refuse(data.index, ErrorCode.POLICY_VIOLATION, message);
   }
+  if (found.tier?.isEndUnknown === true) {
+    const message = "produce: the log is empty, and remote storage has not told yet where the partition ends";
+    return refuse(data.index, ErrorCode.LEADER_NOT_AVAILABLE, message);
+  }
   if (acks === ACKS_ALL && !found.hasEnoughInSync) {
     return refuse(data.index, ErrorCode.NOT_ENOUGH_REPLICAS);
   }

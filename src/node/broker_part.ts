@@ -1,6 +1,6 @@
 /** The broker of a node, with its listeners for clients and its partition logs. */
 
-import { Broker, type BrokerOptions } from "../broker/broker.ts";
+import { Broker } from "../broker/broker.ts";
 import type { BrokerConfig } from "../config/broker_config.ts";
 import { UsageError } from "../core/errors.ts";
 import { VERSION } from "../core/version.ts";
@@ -9,12 +9,12 @@ import { registryWithApiVersions } from "../server/api_versions.ts";
 import type { Registry } from "../server/registry.ts";
 import type { Server } from "../server/server.ts";
 import { StoreNote } from "../tier/store_note.ts";
-import type { StoreBackup, StoreBackupParts } from "./backup/store_backup.ts";
 import type { ClientListeners } from "./client_listeners.ts";
 import type { NodeDirectories, NodeMetas } from "./directories.ts";
 import { logManagerOptions, LogReports, startCleaning } from "./log_options.ts";
 import { DRAIN_MS, type NodeContext, supportedFeatures } from "./node_context.ts";
 import type { QuorumPart } from "./quorum_part.ts";
+import type { RemoteStorage } from "./remote_storage.ts";
 import { storeSettings } from "./store_settings.ts";
 
 /** The place of a broker in its cluster. */
@@ -27,17 +27,10 @@ export interface BrokerPlace {
   readonly joins: boolean;
 }
 
-/** Moves segments to remote storage, and backs up metadata and group offsets there. */
-interface RemoteStorage {
-  readonly tiering: NonNullable<BrokerOptions["tiering"]>;
-  /** Null where this node only reads. */
-  readonly backUp: ((parts: Omit<StoreBackupParts, "store">) => StoreBackup) | null;
-}
-
 /** Only a node that has remote storage loads it. */
 async function remoteStorageOf(
-  { platform, logger }: NodeContext,
-  { config, metas, directories }: BrokerPlace,
+  { platform, logger, options }: NodeContext,
+  { config, directories }: BrokerPlace,
 ): Promise<RemoteStorage | null> {
   const url = config.get("remote.storage.url");
   const note = new StoreNote(platform.disk, directories.metadata);
@@ -48,21 +41,14 @@ async function remoteStorageOf(
         `again, or remove ${note.path} when no topic needs it`,
     );
   }
-  const [{ openStore }, { MarkedStore }, { Tiering }, { StoreBackup }] = await Promise.all([
+  const [{ openStore }, { RemoteStorage }] = await Promise.all([
     import("../tier/open_store.ts"),
-    import("../tier/marked_store.ts"),
-    import("../broker/tiering/tiering.ts"),
-    import("./backup/store_backup.ts"),
+    import("./remote_storage.ts"),
   ]);
   const isReadOnly = config.get("remote.storage.read.only");
-  const opened = await openStore({ url, ...storeSettings(config) }, platform, isReadOnly ? null : logger);
-  const store = isReadOnly
-    ? new (await import("../tier/read_only_store.ts")).ReadOnlyStore(opened)
-    : new MarkedStore({ store: opened, url, clusterId: metas.metadata.clusterId, note });
-  return {
-    tiering: (parts) => new Tiering({ ...parts, store }),
-    backUp: isReadOnly ? null : (parts) => new StoreBackup({ ...parts, store }),
-  };
+  const store = options.storage?.store ??
+    await openStore({ url, ...storeSettings(config) }, platform, isReadOnly ? null : logger);
+  return new RemoteStorage({ store, url, note, times: options.storage?.times });
 }
 
 export class BrokerPart {
@@ -74,7 +60,6 @@ export class BrokerPart {
   readonly #context: NodeContext;
   readonly #place: BrokerPlace;
   readonly #remote: RemoteStorage | null;
-  #backup: StoreBackup | null = null;
 
   private constructor(
     context: NodeContext,
@@ -105,7 +90,8 @@ export class BrokerPart {
     );
     reports.onOpened();
     context.onFailure(async () => void await logs.close());
-    const remote = context.options.tiering === undefined ? await remoteStorageOf(context, place) : null;
+    const remote = await remoteStorageOf(context, place);
+    context.onFailure(() => remote?.stop());
     const broker = new Broker({
       nodeId: metas.metadata.nodeId,
       clusterId: metas.metadata.clusterId,
@@ -123,7 +109,7 @@ export class BrokerPart {
       checkConfigs: (settings) => listeners.check(config, settings),
       advertised: listeners.advertised,
       schemas: () => context.schemas.forRecords(),
-      tiering: context.options.tiering ?? remote?.tiering,
+      ...(remote && { tiering: (parts) => remote.tieringFor(parts), storeTerms: () => remote.reportedTerms }),
     });
     context.onFailure(() => broker.stop());
     quorum.member.quorum.onImage((image, change) => broker.onImage(image, change));
@@ -143,10 +129,7 @@ export class BrokerPart {
     startCleaning(this.logs, config);
     const { platform, logger } = this.#context;
     const { nodeId, clusterId } = metas.metadata;
-    this.#backup =
-      this.#remote?.backUp?.({ nodeId, clusterId, platform, logger, config, broker: this.broker }) ??
-        null;
-    this.#context.onFailure(() => this.#backup?.stop());
+    this.#remote?.startBackup({ nodeId, clusterId, platform, logger, config, broker: this.broker });
     await listeners.serve(config, this.registry, (endpoints) => this.broker.move(endpoints));
   }
 
@@ -162,7 +145,7 @@ export class BrokerPart {
   /** Leaves the cluster, finishes running requests, and closes the logs so that the next start need not check them. */
   async stop(): Promise<void> {
     this.#place.listeners.stop();
-    this.#backup?.stop();
+    await this.#remote?.leave();
     await this.broker.leave();
     const drained = this.server.stop(DRAIN_MS);
     this.broker.stop();

@@ -1,6 +1,6 @@
 /** The state that the components of a node share during the start. */
 
-import type { Broker, BrokerOptions, NodeLogins } from "../broker/broker.ts";
+import type { Broker, NodeLogins } from "../broker/broker.ts";
 import type { BrokerConfig } from "../config/broker_config.ts";
 import { ownListenerSetting } from "../config/listener_settings.ts";
 import type { MetadataQuorum } from "../quorum/metadata_quorum.ts";
@@ -26,6 +26,7 @@ import { nodeLogins } from "./peer_login.ts";
 import { listenerLogin } from "./listener_login.ts";
 import { OwnClients } from "./own_clients.ts";
 import { NodeSchemaRegistry } from "./schema_registry.ts";
+import type { RemoteStorageParts } from "./remote_storage.ts";
 
 /** The options of a node. */
 export interface NodeOptions {
@@ -43,7 +44,7 @@ export interface NodeOptions {
   /** The other brokers of this machine that share its HTTP port; none by default. */
   readonly neighbours?: Neighbours;
   /** Replaces the store of `remote.storage.url` in a simulation. */
-  readonly tiering?: BrokerOptions["tiering"];
+  readonly storage?: Pick<RemoteStorageParts, "store" | "times">;
   /** Called with the node's parts right before it joins its cluster, for a simulation. */
   readonly onParts?: (parts: WatchedParts) => void;
 }

@@ -60,6 +60,7 @@ function drawTiering(prng: Prng): Record<string, Setting> {
     "remote.log.manager.copier.thread.pool.size": prng.pick([1, 10]),
     "remote.log.manager.task.retry.backoff.ms": prng.pick([50, 500]),
     "remote.log.manager.task.retry.backoff.max.ms": 4000,
+    "remote.storage.takeover.hold.ms": 10_000,
   };
 }
 

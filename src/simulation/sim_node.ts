@@ -1,7 +1,6 @@
 /** A node of a simulated cluster: the production node on a simulated machine, which crashes and comes back. */
 
 import type { Partition } from "../broker/partition.ts";
-import { Tiering } from "../broker/tiering/tiering.ts";
 import { UnreachableError } from "../client/errors.ts";
 import type { BrokerConfig } from "../config/broker_config.ts";
 import { messageOf } from "../core/errors.ts";
@@ -104,7 +103,7 @@ export class SimNode {
       config: this.#newConfig(),
       logger,
       hostName: this.machine.host,
-      ...this.#tiering(life),
+      ...this.#storage(life),
       onFailure: (error) => this.#onFailure(error, life),
       onParts: (parts) => this.#onParts(parts, life),
     }).then(
@@ -113,9 +112,9 @@ export class SimNode {
     );
   }
 
-  #tiering(life: Life): Pick<NodeOptions, "tiering"> {
+  #storage(life: Life): Pick<NodeOptions, "storage"> {
     const store = this.#bucket?.clientOf(life);
-    return store === undefined ? {} : { tiering: (parts) => new Tiering({ ...parts, store, times: TIMES }) };
+    return store === undefined ? {} : { storage: { store, times: TIMES } };
   }
 
   #onParts(parts: WatchedParts, life: Life): void {

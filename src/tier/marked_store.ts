@@ -2,25 +2,47 @@
  * A store with the mark of this cluster: an empty object that is named after it. A folder whose disk is not mounted
  * looks empty, and so does another bucket after its URL was changed. Then stored records would count as gone, and the
  * disk would give up what was copied to the wrong place. So a node notes where the mark was, and refuses a store
- * without it.
+ * without it. So does a new node of a cluster whose other nodes have found the mark.
  */
 
 import { DiskError } from "../platform/disk.ts";
 import { topicIdOfFolder } from "./object_keys.ts";
-import { contentOf, hasObject, type ObjectContent, type ObjectStore, StoreError } from "./object_store.ts";
+import {
+  contentOf,
+  hasObject,
+  type ListOptions,
+  type ObjectContent,
+  type ObjectRange,
+  type ObjectStore,
+  StoreError,
+} from "./object_store.ts";
 import { StoreLayer } from "./store_layer.ts";
 import type { StoreNote } from "./store_note.ts";
 
-/** The folder of the marks. */
+/** The folder of the marks. Other objects there have the name of a mark, a dot and a suffix. */
 export const CLUSTERS = "clusters/";
 /** Stands for clusters that leave no mark: those of Kafka, whose plugin lets them share a bucket. */
 const UNKNOWN_CLUSTER = `${CLUSTERS}unknown`;
+
+/** The ids of the clusters that use a store. Throws StoreError. */
+export async function clustersIn(store: ObjectStore): Promise<string[]> {
+  const objects = await store.list(CLUSTERS, { after: CLUSTERS });
+  return [
+    ...new Set(
+      objects.map(({ key }) => key.slice(CLUSTERS.length).replace(/\.(writer|changes|unfinished).*/, "")),
+    ),
+  ];
+}
 
 export interface MarkedStoreParts {
   readonly store: ObjectStore;
   readonly url: string;
   readonly clusterId: string;
   readonly note: StoreNote;
+  /** Why this node must not mark a store; null when it may. */
+  readonly whyNotMark: () => string | null;
+  /** The node has found the mark for the first time. */
+  readonly onNoted: () => void;
 }
 
 export class MarkedStore extends StoreLayer {
@@ -42,8 +64,19 @@ export class MarkedStore extends StoreLayer {
     return this.#checked(`store ${key}`, () => super.put(key, content));
   }
 
-  override list(prefix: string): ReturnType<ObjectStore["list"]> {
-    return this.#checked(`list ${prefix}`, () => super.list(prefix));
+  /** An object is only missing from a store that has the mark. */
+  override async get(key: string, range?: ObjectRange, into?: Uint8Array): Promise<Uint8Array> {
+    if (!this.#isFound) await this.#check(`read ${key}`);
+    try {
+      return await super.get(key, range, into);
+    } catch (error) {
+      if (error instanceof StoreError && error.isMissing) await this.#check(`read ${key}`);
+      throw error;
+    }
+  }
+
+  override list(prefix: string, options?: ListOptions): ReturnType<ObjectStore["list"]> {
+    return this.#checked(`list ${prefix}`, () => super.list(prefix, options));
   }
 
   override folders(): Promise<string[]> {
@@ -72,12 +105,16 @@ export class MarkedStore extends StoreLayer {
   }
 
   async #findMark(): Promise<void> {
-    const { store, url, note } = this.#parts;
+    const { store, url, note, whyNotMark, onNoted } = this.#parts;
+    const isNew = note.url === null;
     if (!await hasObject(store, this.#mark)) {
       if (note.url !== null) throw new StoreError(this.#describeLoss(note.url));
+      const objection = whyNotMark();
+      if (objection !== null) throw new StoreError(`${url} has no object ${this.#mark}: ${objection}`);
       await this.#leaveMark();
     }
     await note.write(url);
+    if (isNew) onNoted();
   }
 
   async #leaveMark(): Promise<void> {

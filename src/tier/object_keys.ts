@@ -10,10 +10,18 @@ import { offsetName, offsetOfName } from "../log/file_names.ts";
 export const LOG = ".log";
 /** Of Kafka's index files, concatenated. */
 export const INDEXES = ".indexes";
-/** Of the manifest. It is stored last: a segment without one does not count. */
+/** Of the manifest. It is stored last, and removed first. */
 export const MANIFEST = ".rsm-manifest";
-/** Not one of that plugin's: an empty object whose name says where the partition begins. */
+
+// That plugin has none of the following objects. Their names begin with a letter, so listings have them behind all
+// segments. Only start markers of earlier releases begin with their offset.
+
+/** Of a start marker: an empty object whose name says where the partition begins. */
 const START = ".log-start";
+/** Of a list of objects that a leader has discarded. */
+export const DISCARDS = ".discards";
+/** The name of the summary of a partition's manifests. */
+export const SUMMARY = "summary.json";
 
 /** A partition whose segments are stored. */
 export interface TieredPartition {
@@ -47,12 +55,29 @@ export function baseOffsetOf(key: string): number {
   return parseInt(key.slice(key.lastIndexOf("/") + 1), 10);
 }
 
-/** The key of the object that says that a partition begins at `offset`. */
-export function startKey(partition: TieredPartition, offset: number): string {
-  return partitionPrefix(partition) + offsetName(offset) + START;
+/** The name of an object without its folder and its suffix. */
+export function stemOf(key: string): string {
+  return key.slice(key.lastIndexOf("/") + 1).split(".", 1)[0]!;
 }
 
-/** The offset that the key of such an object tells; null for other objects. */
+/** The id at the end of an object's name; null when it has none. */
+export function idOfKey(key: string): Uuid | null {
+  const stem = stemOf(key);
+  return stem.at(-23) === "-" ? stem.slice(-22) as Uuid : null;
+}
+
+/** The key of a marker that says that a partition begins at `offset`. */
+export function startKey(partition: TieredPartition, offset: number, id: Uuid): string {
+  return `${partitionPrefix(partition)}start-${offsetName(offset)}-${id}${START}`;
+}
+
+/** The offset in the key of a start marker; null for other objects. */
 export function offsetOfStart(key: string): number | null {
-  return offsetOfName(key.slice(key.lastIndexOf("/") + 1), START);
+  if (!key.endsWith(START)) return null;
+  const digits = /^(?:start-)?(\d{1,20})(?:-.{22})?$/.exec(stemOf(key))?.[1];
+  return digits === undefined ? null : offsetOfName(digits, "");
+}
+
+export function discardsKey(partition: TieredPartition, id: Uuid): string {
+  return `${partitionPrefix(partition)}discarded-${id}${DISCARDS}`;
 }

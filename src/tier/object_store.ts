@@ -39,6 +39,11 @@ export interface ObjectRange {
   readonly byteLength: number;
 }
 
+export interface ListOptions {
+  /** Only complete objects are wanted, and only those whose keys sort behind this one. A store may list more. */
+  readonly after?: string;
+}
+
 export interface ObjectStore {
   /** Stores an object; resolves when it is durable. */
   put(key: string, content: ObjectContent): Promise<void>;
@@ -48,7 +53,7 @@ export interface ObjectStore {
    */
   get(key: string, range?: ObjectRange, into?: Uint8Array): Promise<Uint8Array>;
   /** The objects whose keys begin with `prefix`, which ends with a slash. */
-  list(prefix: string): Promise<StoredObject[]>;
+  list(prefix: string, options?: ListOptions): Promise<StoredObject[]>;
   /** The distinct first parts of all keys, up to the first slash. */
   folders(): Promise<string[]>;
   /** Removes an object; nothing happens when it is absent. */
@@ -57,15 +62,14 @@ export interface ObjectStore {
   removeFolder(prefix: string): Promise<void>;
 }
 
-/** Whether a store has an object, readable or not. Throws StoreError. */
-export async function hasObject(store: ObjectStore, key: string): Promise<boolean> {
+/** Whether a store has an object, readable or not. `range` limits what is read. Throws StoreError. */
+export async function hasObject(store: ObjectStore, key: string, range?: ObjectRange): Promise<boolean> {
   try {
-    await store.get(key);
+    return await getIfPresent(store, key, range) !== null;
   } catch (error) {
-    if (error instanceof StoreError && error.isMissing) return false;
     if (!(error instanceof DecodeError)) throw error;
+    return true;
   }
-  return true;
 }
 
 /** Bytes in memory as the content of an object. */
@@ -77,4 +81,18 @@ export function contentOf(bytes: Uint8Array): ObjectContent {
       return Promise.resolve();
     },
   };
+}
+
+/** An object's content; null when there is none. Throws StoreError. */
+export async function getIfPresent(
+  store: ObjectStore,
+  key: string,
+  range?: ObjectRange,
+): Promise<Uint8Array | null> {
+  try {
+    return await store.get(key, range);
+  } catch (error) {
+    if (error instanceof StoreError && error.isMissing) return null;
+    throw error;
+  }
 }

@@ -7,27 +7,51 @@ import type { NodeId } from "../core/ids.ts";
 import { sum } from "../core/lists.ts";
 import type { Logger } from "../core/logger.ts";
 import type { Long } from "../core/long.ts";
-import { uuidFromRandom } from "../core/uuid.ts";
 import type { PartitionLog } from "../log/partition_log.ts";
 import { recordInBatches, type TimestampSearch } from "../log/read/list_offsets.ts";
-import { newestMs } from "../log/retention/retention.ts";
+import { writtenMs } from "../log/retention/retention.ts";
 import type { RetentionClock } from "../log/retention/retention_clock.ts";
 import type { Segment } from "../log/segment.ts";
 import type { Platform } from "../platform/platform.ts";
-import { segmentKey, type TieredPartition } from "./object_keys.ts";
+import { fieldsOfId } from "./history/history.ts";
+import { continueBehindStore, discardDiverging, type Reconciliation } from "./history/reconcile.ts";
+import { NotWriterError, type StoreRights } from "./history/store_rights.ts";
+import { ListingSchedule } from "./listing_schedule.ts";
+import type { TieredPartition } from "./object_keys.ts";
 import { type ObjectStore, StoreError } from "./object_store.ts";
 import type { ReadMemory } from "./read_memory.ts";
+import { removeSegment } from "./removal.ts";
+import { StoreDamage, type TierState } from "./repair/store_damage.ts";
 import { copySegment } from "./segment_copy.ts";
-import type { TieredSegment } from "./segment_manifest.ts";
-import { indexOfOffset, type SegmentInForce, segmentsInForce, storedUpTo } from "./segments_in_force.ts";
+import type { SegmentEntry } from "./segment_manifest.ts";
+import {
+  ANY_LINEAGE,
+  gapsIn,
+  indexOfOffset,
+  type OffsetRange,
+  type SegmentInForce,
+  segmentsInForce,
+  storedUpTo,
+} from "./segments_in_force.ts";
 import { StoredSegments } from "./stored_segments.ts";
-import { StretchLoader } from "./stretch_loader.ts";
+import { DamagedObjectError, StretchLoader } from "./stretch_loader.ts";
+import { retainedFrom, sizeOf } from "./tier_retention.ts";
 import type { TierTimes } from "./tier_times.ts";
 import { TieredReads } from "./tiered_reads.ts";
+
+/** While a partition copies a backlog, its summary is stored at this interval. */
+const SUMMARY_INTERVAL_MS = 5_000;
 
 /** Shared by all partitions of a broker. */
 export interface TierContext {
   readonly store: ObjectStore;
+  /** The same store for the reads of consumers, with caches. */
+  readonly cachedStore: ObjectStore;
+  readonly rights: StoreRights;
+  /** Whether the store is that of another cluster, which this node follows. */
+  readonly isFollowing: boolean;
+  /** Whether the store compresses or encrypts new segments. */
+  readonly isEncoding: boolean;
   readonly times: TierTimes;
   readonly platform: Pick<Platform, "clock" | "timers" | "random">;
   readonly retentionClock: RetentionClock;
@@ -48,9 +72,11 @@ export interface TierOwner {
    * there before was given up.
    */
   readonly isNew: boolean;
+  /** Whether the log is empty although the partition has had a leader before: its disk may have been lost. */
+  readonly mayBeLost: boolean;
   /** Records that were asked for have come, or cannot be read. */
   readonly onCome: () => void;
-  /** The store has something else than was known: {@link PartitionTier.whenLoaded} asks it. */
+  /** The store has something else than was known: {@link PartitionTier.work} asks it. */
   readonly onStale: () => void;
 }
 
@@ -58,23 +84,29 @@ export class PartitionTier {
   readonly reads: TieredReads;
   /** Why the last work on it failed; null when it did not. */
   #failure: string | null = null;
+  /** The damage that was logged last. */
+  #reported: string | null = null;
   readonly #copies = { copies: 0, copiedBytes: 0, copyErrors: 0 };
   readonly #context: TierContext;
   readonly #partition: TieredPartition;
   readonly #owner: TierOwner;
   readonly #loader: StretchLoader;
   readonly #stored: StoredSegments;
-  /** Where the log ended when this broker began to lead; Infinity once {@link #keepNewRecords} has compared it. */
+  readonly #damage: StoreDamage;
+  readonly #schedule: ListingSchedule;
+  /** Where the log ended when this broker began to lead; Infinity once {@link #reconcile} has compared it. */
   #ledFrom: number;
   /** What is stored below was given up when remote storage was turned off. */
   readonly #givenUpTo: number;
+  /** The parts with records that are not deleted. */
   #inForce: readonly SegmentInForce[] = [];
   #endOffset = -1;
   #isLoaded = false;
-  /** The times of the first and the last listing, by the monotonic clock. */
-  #firstAskedMs: number | null = null;
-  #listedMs = 0;
+  #isEndUnknown: boolean;
+  /** Whether the log and the last listing agree. Until then the disk gives up nothing. */
+  #isReconciled = false;
   #loading: Promise<void> | null = null;
+  #reconciling: Promise<void> | null = null;
   #isClosed = false;
 
   constructor(context: TierContext, partition: TieredPartition, owner: TierOwner) {
@@ -83,31 +115,41 @@ export class PartitionTier {
     this.#owner = owner;
     this.#ledFrom = owner.log.logEndOffset;
     this.#givenUpTo = owner.isNew ? owner.log.logStartOffset : 0;
-    const { store, times, platform, memory, logger } = context;
-    this.#stored = new StoredSegments({ store, times, clock: platform.clock, logger }, partition);
-    this.#loader = new StretchLoader({
-      store,
+    this.#isEndUnknown = owner.mayBeLost && !owner.isNew && !context.isFollowing;
+    const { times, platform: { clock, random }, memory, logger } = context;
+    const stored = this.#stored = new StoredSegments({ ...context, clock, random }, partition);
+    this.#schedule = new ListingSchedule(clock, times);
+    const loader = this.#loader = new StretchLoader({
+      store: context.cachedStore,
       partition,
       log: () => owner.log,
       inForce: async () => {
         await this.whenLoaded();
         return this.#inForce;
       },
+      onFault: (key, error) => this.#onFault(key, error),
     });
+    this.#damage = new StoreDamage({ ...context, partition, stored, loader });
     this.reads = new TieredReads({
-      loader: this.#loader,
+      loader,
       memory,
-      clock: platform.clock,
+      clock,
       endOffset: () => owner.log.logStartOffset,
       onCome: () => owner.onCome(),
       onFailed: (error) => {
         logger.warn("could not read from remote storage", { partition: this.#name, reason: error.message });
-        // Another leader may have removed it.
-        if (!error.isMissing) return;
-        this.#isLoaded = false;
-        owner.onStale();
       },
     });
+  }
+
+  #onFault(key: string, error: StoreError): void {
+    if (error instanceof DamagedObjectError) {
+      this.#damage.onFault(key, error);
+      return this.#use();
+    }
+    // Another leader may have removed it.
+    this.#schedule.onMissed();
+    this.#owner.onStale();
   }
 
   /** Whether the partition's objects were listed. */
@@ -115,10 +157,25 @@ export class PartitionTier {
     return this.#isLoaded;
   }
 
+  /** Whether the objects must be listed again, because a read has missed one. */
+  get isStale(): boolean {
+    return this.#schedule.hasMissed;
+  }
+
+  /** Whether the partition may end behind its empty log. Nothing may be appended until the store has answered. */
+  get isEndUnknown(): boolean {
+    return this.#isEndUnknown;
+  }
+
   /** Reports the result of the partition's last task; `failure` is null when it succeeded. */
   onWorked(failure: string | null): void {
     this.#failure = failure;
     if (failure !== null) this.#copies.copyErrors++;
+    const damage = this.#describeDamage();
+    if (damage !== null && damage !== this.#reported) {
+      this.#context.logger.warn("remote storage is damaged", { partition: this.#name, damage });
+    }
+    this.#reported = damage;
   }
 
   /** For metrics: stored segments, copy lag, the last failure, and counters. */
@@ -128,13 +185,13 @@ export class PartitionTier {
     const closed = log.segments.list.filter((one) =>
       isWanted && one !== log.active && log.endOf(one) > log.copiedTo
     );
-    const stored = this.#inForce.filter(({ to }) => to > this.#stored.start);
     return {
-      sizeBytes: Math.round(sum(stored.map(sizeOf))),
-      segments: stored.length,
+      sizeBytes: Math.round(sum(this.#inForce.map(sizeOf))),
+      segments: this.#inForce.length,
       copyLagBytes: sum(closed.map(({ sizeBytes }) => sizeBytes)),
       copyLagSegments: closed.length,
-      failure: this.#failure,
+      missingOffsets: sum(this.#missing.map(({ from, to }) => to - from)),
+      failure: this.#failure ?? this.#describeDamage(),
       ...this.#copies,
       ...this.reads.counts,
     };
@@ -143,10 +200,32 @@ export class PartitionTier {
   /** Where the partition begins, on the disk or in the store. Until the latter is known, it is the former. */
   get startOffset(): number {
     const { logStartOffset } = this.#owner.log;
-    const first = this.#inForce.find(({ to }) => to > this.#stored.start);
-    return first === undefined
-      ? logStartOffset
-      : Math.min(Math.max(first.from, this.#stored.start), logStartOffset);
+    return this.#isLoaded
+      ? Math.min(Math.max(this.#stored.firstOffset, this.#start), logStartOffset)
+      : logStartOffset;
+  }
+
+  /** The records below were deleted by a recorded decision. */
+  get #start(): number {
+    return Math.max(this.#stored.start, this.#givenUpTo);
+  }
+
+  /** The offsets from the partition's start on that neither the store nor the disk has. Reads of them fail. */
+  get #gaps(): OffsetRange[] {
+    return gapsIn(this.#inForce, { from: this.startOffset, to: this.#owner.log.logStartOffset });
+  }
+
+  /** The gaps, and the offsets before the partition's start whose deletion is not recorded. */
+  get #missing(): OffsetRange[] {
+    const [first] = this.#inForce;
+    // Kafka records its deletions elsewhere.
+    const isOfKafka = first !== undefined && fieldsOfId(first.segment.id) === null;
+    if (!this.#isLoaded || isOfKafka || this.#context.isFollowing) return this.#gaps;
+    return gapsIn(this.#inForce, { from: this.#start, to: this.#owner.log.logStartOffset });
+  }
+
+  #describeDamage(): string | null {
+    return this.#damage.describe({ inForce: this.#inForce, missing: this.#missing });
   }
 
   /** The offset behind the last record that was in the store since this broker leads; -1 when there was none. */
@@ -165,97 +244,141 @@ export class PartitionTier {
     return offset < this.#owner.log.logStartOffset && (!this.#isLoaded || offset >= this.startOffset);
   }
 
-  /** All that the store had when it was last asked, in force or not. */
-  get segments(): readonly TieredSegment[] {
-    return this.#stored.all;
+  /** The parts of the stored segments that count, ascending. */
+  get inForce(): readonly SegmentInForce[] {
+    return this.#inForce;
+  }
+
+  /** Whether a leader has discarded stored records. */
+  get hasDiscards(): boolean {
+    return this.#stored.hasDiscards;
+  }
+
+  /** A text that changes with the partition's objects. */
+  get version(): string {
+    return this.#stored.version;
   }
 
   /** Lists the objects again, because another cluster writes them. Throws StoreError. */
   refresh(): Promise<void> {
-    return this.#isLoaded ? this.#load() : this.whenLoaded();
+    return this.#loading ??= this.#load().finally(() => this.#loading = null);
   }
 
   /** Resolves when the partition's objects are listed. Throws StoreError. */
   async whenLoaded(): Promise<void> {
-    if (this.#isLoaded) return;
-    this.#loading ??= this.#load().finally(() => this.#loading = null);
-    await this.#loading;
+    if (!this.#isLoaded) await this.refresh();
   }
 
   /** Does all that there is to do now. Throws StoreError and DiskError. */
   async work(): Promise<void> {
-    await this.whenLoaded();
-    if (this.#isListingDue) await this.#load();
+    const isDue = this.#schedule.isDue({ hasGaps: this.#gaps.length > 0 }) || this.#stored.isHistoryChanged;
+    if (!this.#isLoaded || isDue) await this.refresh();
     const { log, isLeader } = this.#owner;
     if (!isLeader()) return;
+    await this.#whenReconciled();
     // What producers write meanwhile has to wait, because other partitions do.
     const { logEndOffset } = log;
     try {
+      await this.#repair();
       await this.expire();
-      await this.#stored.removeNeedless();
+      await this.#stored.removeNeedless({ keepsOrphans: this.#missing.length > 0 });
     } finally {
       // A bucket may deny removals, and the disk must not fill up because of that.
-      while (log.copiedTo < logEndOffset && await this.copyNext());
+      await this.#copyUpTo(logEndOffset);
     }
-  }
-
-  /**
-   * Objects are listed periodically, to find those that other processes left behind. The second listing follows soon,
-   * because the first may be incomplete.
-   */
-  get #isListingDue(): boolean {
-    const { platform: { clock }, times: { sweepMs, listingMs } } = this.#context;
-    const knownMs = this.#listedMs - this.#firstAskedMs!;
-    const isNew = knownMs < listingMs || (!this.#isWhole && knownMs < sweepMs);
-    return clock.monotonicMs() - this.#listedMs >= (isNew ? listingMs : sweepMs);
-  }
-
-  /** Whether the store has all that this disk has given up. */
-  get #isWhole(): boolean {
-    return storedUpTo(this.#inForce, this.#stored.start) >= this.#owner.log.logStartOffset;
   }
 
   async #load(): Promise<void> {
-    const { clock } = this.#context.platform;
-    this.#firstAskedMs ??= clock.monotonicMs();
-    await this.#stored.list();
+    const { rights, isFollowing } = this.#context;
+    if (isFollowing) await rights.confirm();
+    await this.#schedule.list({ hasGaps: this.#gaps.length > 0 }, async (isFull) => {
+      if (isFull) this.#damage.clear();
+      await this.#stored.list(isFull ? 0 : isFollowing ? Infinity : this.#owner.log.logStartOffset);
+    });
     if (this.#isClosed) return;
-    await this.#keepNewRecords();
-    await this.raiseStart(this.#givenUpTo);
-    this.#beginLog(this.#stored.start);
+    if (this.#isEndUnknown) await this.#findEnd();
+    this.#isReconciled = isFollowing;
+    this.#loader.clear();
     this.#use();
-    if (!this.#isLoaded) this.#requireWhole(clock.monotonicMs() - this.#firstAskedMs);
+    if (!this.#isLoaded) this.#requireWhole();
     this.reads.clear();
     this.#isLoaded = true;
-    this.#listedMs = clock.monotonicMs();
+    if (isFollowing) return this.#beginLog(this.#start);
+    // Reads go on in a store that this node cannot write to. Its next task reports that.
+    if (this.#owner.isLeader()) await this.#whenReconciled().catch(exceptOfStore);
   }
 
-  /**
-   * After an unclean election the log may end before the partition's start, and the records that it gets next would
-   * count as given up. So the partition begins there again.
-   */
-  async #keepNewRecords(): Promise<void> {
-    const { start } = this.#stored;
-    if (start > this.#ledFrom) {
-      if (!this.#owner.isLeader()) {
-        throw new StoreError(
-          `list ${this.#name}: it begins at ${start}, and the log ended at ${this.#ledFrom}`,
-        );
+  get #reconciliation(): Reconciliation {
+    const { log, isLeader } = this.#owner;
+    return { ...this.#context, log, isLeader, partition: this.#partition, stored: this.#stored };
+  }
+
+  async #findEnd(): Promise<void> {
+    await continueBehindStore(this.#reconciliation);
+    this.#ledFrom = this.#owner.log.logEndOffset;
+    this.#isEndUnknown = false;
+  }
+
+  /** Resolves when this leader may write to the store, and the store agrees with its log. Throws StoreError. */
+  async #whenReconciled(): Promise<void> {
+    try {
+      await this.#context.rights.confirm();
+    } catch (error) {
+      if (error instanceof NotWriterError) {
+        // The other writer may remove any object.
+        this.#isReconciled = false;
+        this.#schedule.onInterrupted();
+        this.#use();
       }
-      await this.#stored.lowerStart(this.#ledFrom);
+      throw error;
     }
+    if (this.#isReconciled) return;
+    await (this.#reconciling ??= this.#reconcile().finally(() => this.#reconciling = null));
+  }
+
+  async #reconcile(): Promise<void> {
+    if (this.#isClosed || !this.#owner.isLeader()) {
+      throw new StoreError(`${this.#name} may have another leader`);
+    }
+    await discardDiverging(this.#reconciliation);
+    // After an unclean election the log may end before the partition's start, and the records that it gets next would
+    // count as deleted. So the partition begins there again.
+    if (this.#stored.start > this.#ledFrom) await this.#stored.lowerStart(this.#ledFrom);
     this.#ledFrom = Infinity;
+    await this.#stored.raiseStart(this.#givenUpTo);
+    this.#isReconciled = true;
+    this.#beginLog(this.#stored.start);
+    this.#use();
   }
 
   /**
    * A former leader may have deleted local segments that the store does not list yet. Until it does, reads must fail
    * instead of reporting them as deleted.
    */
-  #requireWhole(passedMs: number): void {
-    if (this.#isWhole || this.#owner.isNew || passedMs >= this.#context.times.listingMs) return;
-    const end = storedUpTo(this.#inForce, this.#stored.start);
-    const { logStartOffset } = this.#owner.log;
-    throw new StoreError(`list ${this.#name}: nothing from ${end} to ${logStartOffset} is listed yet`);
+  #requireWhole(): void {
+    const { firstOffset, isFirstOffsetCertain } = this.#stored;
+    const to = Math.min(firstOffset, this.#owner.log.logStartOffset);
+    if (to <= this.#start || isFirstOffsetCertain || this.#schedule.hasWaited) return;
+    throw new StoreError(`list ${this.#name}: nothing from ${this.#start} to ${to} is listed yet`);
+  }
+
+  async #repair(): Promise<void> {
+    const state = (): TierState => ({ log: this.#owner.log, inForce: this.#inForce, missing: this.#missing });
+    while (this.#stored.incomplete.size > 0 && !this.#isClosed && await this.#damage.repairNext(state())) {
+      this.#loader.clear();
+      this.#use();
+    }
+  }
+
+  async #copyUpTo(offset: number): Promise<void> {
+    const { clock } = this.#context.platform;
+    let summarizedMs = clock.monotonicMs();
+    while (this.#owner.log.copiedTo < offset && await this.copyNext()) {
+      if (clock.monotonicMs() - summarizedMs < SUMMARY_INTERVAL_MS) continue;
+      await this.#stored.summarize();
+      summarizedMs = clock.monotonicMs();
+    }
+    if (!this.#isClosed && this.#owner.isLeader()) await this.#stored.summarize();
   }
 
   /**
@@ -265,6 +388,7 @@ export class PartitionTier {
   async copyNext(): Promise<boolean> {
     const { log, isLeader } = this.#owner;
     const { truncations } = log;
+    if (!this.#isReconciled) return false;
     // The log may have moved to another directory, or begin later now.
     this.#use();
     if (log.config.tier?.isCopyDisabled === true) return false;
@@ -278,23 +402,30 @@ export class PartitionTier {
         `the log is damaged, and is not copied: ${log.damage}; have a broker lead that has another replica`,
       );
     }
-    const { platform: { clock, random }, store, times, brokerId } = this.#context;
+    const { platform: { clock }, store, times, brokerId, isEncoding } = this.#context;
     const untilMs = clock.monotonicMs() + times.copyMs;
     const copied = await copySegment(store, {
       ...{ log, segment, brokerId, partition: this.#partition },
-      id: uuidFromRandom((length) => random.bytes(length)),
+      isEncoded: isEncoding,
+      newId: (lastCrc) => this.#stored.newId(lastCrc),
+      remove: (key, reason) => this.#removeCopy(key, reason),
       isWanted: () => !this.#isClosed && isLeader() && clock.monotonicMs() < untilMs,
     });
     if (copied === null || this.#isClosed) return false;
     this.#copies.copies++;
     this.#copies.copiedBytes += copied.sizeBytes;
-    this.#stored.add(segmentKey(this.#partition, copied.baseOffset, copied.id), copied);
+    this.#stored.add(copied);
     this.#use();
     // Otherwise it would be copied again and again.
-    if (log.copiedTo >= copied.endOffset || log.isBusy) return true;
+    if (log.copiedTo >= copied.endOffset || log.isBusy || !this.#isReconciled) return true;
     throw new StoreError(
       `${this.#name}: what was copied up to ${copied.endOffset} does not count, by its epochs`,
     );
+  }
+
+  /** A sweep removes it later, if this node may not yet. */
+  async #removeCopy(key: string, reason: string): Promise<void> {
+    if (this.#context.rights.mayRemove(key)) await removeSegment(this.#context, key, reason);
   }
 
   async #isDue(segment: Segment): Promise<boolean> {
@@ -303,16 +434,17 @@ export class PartitionTier {
     const later = log.segments.list.filter(({ baseOffset }) => baseOffset > segment.baseOffset);
     if (sum(later.map(({ sizeBytes }) => sizeBytes)) >= copyLagBytes) return true;
     return copyLagMs === 0 ||
-      this.#context.platform.clock.wallMs() - await newestMs(log, segment) >= copyLagMs;
+      this.#context.platform.clock.wallMs() - await writtenMs(log, segment) >= copyLagMs;
   }
 
   /** Applies the topic's retention, and removes expired segments. Throws StoreError. */
   async expire(): Promise<void> {
     this.#use();
-    const offset = await this.#retainedFrom();
+    if (!this.#isReconciled) return;
+    const offset = await retainedFrom(this.#owner.log, this.#inForce, this.#context.retentionClock);
     if (offset > this.startOffset) await this.raiseStart(offset);
     this.#beginLog(offset);
-    while (await this.#stored.removeNext()) this.#use();
+    await this.#stored.removeExpired();
   }
 
   /**
@@ -325,8 +457,10 @@ export class PartitionTier {
   }
 
   /** Raises the start offset, for this leader and all later ones. Throws StoreError. */
-  raiseStart(offset: number): Promise<void> {
-    return this.#stored.raiseStart(offset);
+  async raiseStart(offset: number): Promise<void> {
+    await this.#whenReconciled();
+    await this.#stored.raiseStart(offset);
+    this.#use();
   }
 
   /** The first record whose timestamp is at or after `timestampMs`, of those that are in the store only. */
@@ -334,13 +468,16 @@ export class PartitionTier {
     await this.whenLoaded();
     const { log } = this.#owner;
     for (const { segment, from, to } of this.#inForce) {
-      const isWanted = to > this.#stored.start && from < log.logStartOffset;
-      if (!isWanted || segment.maxTimestampMs < timestampMs) continue;
+      if (from >= log.logStartOffset || segment.maxTimestampMs < timestampMs) continue;
       const before = await this.#loader.offsetBefore(segment, timestampMs);
-      for (let offset = Math.max(before, from, this.#stored.start); offset < to;) {
+      for (let offset = Math.max(before, from, this.#start); offset < to;) {
         const stretch = await this.reads.stretchAt(offset);
         const wanted = { timestampMs, startOffset: offset };
         const found = await recordInBatches(stretch.bytes, wanted, this.#context.platform);
+        // The first such record may be among the missing ones.
+        if (typeof found === "object" && this.#gaps.some((gap) => gap.to === found?.offset)) {
+          return "storage-error";
+        }
         if (found !== null) return found;
         offset = stretch.to;
       }
@@ -363,46 +500,18 @@ export class PartitionTier {
     // Another tier may tell by now what is copied, or none.
     if (this.#isClosed) return;
     const { log } = this.#owner;
-    this.#inForce = segmentsInForce(this.#stored.all, log);
-    this.#endOffset = this.#inForce.at(-1)?.to ?? this.#endOffset;
-    log.copiedTo = storedUpTo(this.#inForce, log.logStartOffset);
-  }
-
-  /** The offset behind the last of the oldest segments that retention gives up. */
-  async #retainedFrom(): Promise<number> {
-    const { retentionMs, retentionBytes } = this.#owner.log.config.tier ??
-      { retentionMs: -1, retentionBytes: -1 };
-    const limitMs = retentionMs < 0 ? -Infinity : this.#context.retentionClock.limitMs(retentionMs);
-    const pieces = [...this.#pieces()];
-    let surplusBytes = retentionBytes < 0 ? -1 : sum(pieces.map((one) => one.sizeBytes)) - retentionBytes;
-    let offset = this.startOffset;
-    for (const { to, sizeBytes, newestMs, mayGo } of pieces) {
-      surplusBytes -= sizeBytes;
-      if (!mayGo || (surplusBytes < 0 && await newestMs() >= limitMs)) break;
-      offset = to;
-    }
-    return offset;
-  }
-
-  /** The partition's segments: those in the store, then those that are only on the disk. */
-  *#pieces() {
-    const { log } = this.#owner;
-    for (const part of this.#inForce) {
-      // Stored segments behind a gap are on the disk as well, and must not count twice.
-      if (part.to <= this.#stored.start || part.from > log.copiedTo) continue;
-      const newest = part.segment.maxTimestampMs;
-      yield { to: part.to, sizeBytes: sizeOf(part), mayGo: true, newestMs: () => Promise.resolve(newest) };
-    }
-    for (const segment of log.segments.list) {
-      const to = log.endOf(segment);
-      if (to <= log.copiedTo || segment.sizeBytes === 0) continue;
-      const { sizeBytes } = segment;
-      yield { to, sizeBytes, mayGo: to <= log.highWatermark, newestMs: () => newestMs(log, segment) };
-    }
+    // The log of a node that follows knows the epochs of the other cluster only up to its end.
+    const lineage = this.#context.isFollowing ? ANY_LINEAGE : log;
+    const select = (segments: readonly SegmentEntry[]) => segmentsInForce(segments, lineage);
+    const parts = this.#damage.choose(this.#stored.all, select);
+    const start = this.#start;
+    this.#inForce = parts.filter(({ to }) => to > start);
+    this.#stored.noteFirst(this.#inForce[0]?.from ?? Infinity);
+    this.#endOffset = parts.at(-1)?.to ?? this.#endOffset;
+    log.copiedTo = this.#isReconciled ? storedUpTo(parts, log.logStartOffset) : 0;
   }
 }
 
-/** The approximate size of a part of a segment. */
-function sizeOf({ segment, from, to }: SegmentInForce): number {
-  return segment.sizeBytes * (to - from) / (segment.endOffset - segment.baseOffset);
+function exceptOfStore(error: unknown): void {
+  if (!(error instanceof StoreError)) throw error;
 }

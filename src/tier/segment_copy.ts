@@ -5,8 +5,9 @@
 import { concatenate } from "../core/bytes.ts";
 import type { NodeId, Uuid } from "../core/ids.ts";
 import { runSteps } from "../core/runner.ts";
-import { encodeCheckpoint, readIfPresent } from "../log/checkpoint_file.ts";
+import { readIfPresent } from "../log/checkpoint_file.ts";
 import { LOG_SUFFIX, offsetPath, SNAPSHOT_SUFFIX } from "../log/file_names.ts";
+import { LeaderEpochCache } from "../log/leader_epoch_cache.ts";
 import type { PartitionLog } from "../log/partition_log.ts";
 import { abortedTransactions } from "../log/producers/aborted_transactions.ts";
 import { ProducerSnapshotWriter } from "../log/producers/producer_snapshot.ts";
@@ -15,6 +16,7 @@ import { newestMs } from "../log/retention/retention.ts";
 import type { Segment } from "../log/segment.ts";
 import { TxnIndex } from "../log/txn_index.ts";
 import type { DiskFile } from "../platform/disk.ts";
+import type { BatchView } from "../records/batch.ts";
 import { INDEXES, LOG, MANIFEST, segmentKey, type TieredPartition } from "./object_keys.ts";
 import { contentOf, type ObjectStore, StoreError } from "./object_store.ts";
 import { encodeManifest, INDEX_PARTS, type IndexRanges, type TieredSegment } from "./segment_manifest.ts";
@@ -23,10 +25,15 @@ export interface SegmentCopy {
   readonly log: PartitionLog;
   readonly segment: Segment;
   readonly partition: TieredPartition;
-  readonly id: Uuid;
+  /** Makes the id, from the CRC of the last batch. */
+  readonly newId: (lastCrc: number) => Uuid;
+  /** Whether the store may compress or encrypt it. */
+  readonly isEncoded: boolean;
   readonly brokerId: NodeId;
   /** Whether the copy may still be made to count. */
   readonly isWanted: () => boolean;
+  /** Removes the objects of a copy that does not count. */
+  readonly remove: (key: string, reason: string) => Promise<void>;
 }
 
 /**
@@ -35,21 +42,21 @@ export interface SegmentCopy {
  * DiskError of the log.
  */
 export async function copySegment(store: ObjectStore, copy: SegmentCopy): Promise<TieredSegment | null> {
-  const { partition, segment, id } = copy;
-  const key = segmentKey(partition, segment.baseOffset, id);
-  const { log, log: { truncations } } = copy;
+  const { partition, segment, log, log: { truncations } } = copy;
   const endOffset = log.endOf(segment);
   // Its records may also be deleted meanwhile.
   const isWanted = () => log.truncations === truncations && log.logStartOffset < endOffset && copy.isWanted();
   // A segment that the disk has corrupted must not be stored: another replica may have it intact.
-  const fault = await faultIn(copy);
+  const { fault, lastCrc } = await scanned(copy);
   if (fault !== null) {
     log.noteDamage(fault);
     return null;
   }
+  const id = copy.newId(lastCrc);
+  const key = segmentKey(partition, segment.baseOffset, id);
   let mayCount = false;
   try {
-    const described = await segment.withFile((file) => copyFiles(store, copy, { key, file }));
+    const described = await segment.withFile((file) => copyFiles(store, { ...copy, id }, { key, file }));
     if (isWanted()) {
       mayCount = true;
       await store.put(key + MANIFEST, contentOf(encodeManifest(partition, described)));
@@ -57,29 +64,26 @@ export async function copySegment(store: ObjectStore, copy: SegmentCopy): Promis
     }
   } catch (error) {
     // The manifest may have arrived although no answer came, and another leader may already count on the segment.
-    if (!mayCount) await removeSegment(store, key).catch(() => {});
+    if (!mayCount) await copy.remove(key, "its copy failed").catch(() => {});
     throw error;
   }
-  await removeSegment(store, key);
+  await copy.remove(key, "its records were cut or deleted during the copy, or another broker leads");
   return null;
 }
 
-/** Removes a segment, its manifest first, so that an incomplete one never counts. Throws StoreError. */
-export async function removeSegment(store: ObjectStore, key: string): Promise<void> {
-  for (const suffix of [MANIFEST, LOG, INDEXES]) await store.remove(key + suffix);
-}
-
-async function faultIn({ log, segment }: SegmentCopy): Promise<string | null> {
-  const scan = scanBatches(segment, { checkCrc: true, endOffset: log.endOf(segment), onBatch() {} });
+async function scanned({ log, segment }: SegmentCopy): Promise<{ fault: string | null; lastCrc: number }> {
+  let lastCrc = 0;
+  const onBatch = ({ crc }: BatchView) => void (lastCrc = crc);
+  const scan = scanBatches(segment, { checkCrc: true, endOffset: log.endOf(segment), onBatch });
   const work = { loop: log.context, what: "log: copy to a store", background: log.context };
   const { end, fault } = await runSteps(scan, work);
-  return fault === null ? null : `${fault} at ${end} of ${segment.path(LOG_SUFFIX)}`;
+  return { fault: fault === null ? null : `${fault} at ${end} of ${segment.path(LOG_SUFFIX)}`, lastCrc };
 }
 
 /** While the file is in use, the indexes stay in memory, too. */
 async function copyFiles(
   store: ObjectStore,
-  copy: SegmentCopy,
+  copy: SegmentCopy & { readonly id: Uuid },
   { key, file }: { readonly key: string; readonly file: DiskFile },
 ): Promise<TieredSegment> {
   const { indexes, described } = await describe(copy);
@@ -90,12 +94,11 @@ async function copyFiles(
       if (got < target.length) throw new StoreError(`store ${key}: the segment was cut meanwhile`);
     },
   });
-  const parts = INDEX_PARTS.map((part) => described.indexes[part]?.byteLength ?? 0);
-  await store.put(key + INDEXES, { ...contentOf(indexes), parts });
+  await store.put(key + INDEXES, indexes);
   return described;
 }
 
-async function describe({ log, segment, id, brokerId }: SegmentCopy) {
+async function describe({ log, segment, id, brokerId, isEncoded }: SegmentCopy & { readonly id: Uuid }) {
   await log.segments.ensureIndexes(segment, log.config.indexIntervalBytes);
   const endOffset = log.endOf(segment);
   const epochs = log.epochs.entries.filter(({ startOffset }) => startOffset < endOffset);
@@ -105,12 +108,12 @@ async function describe({ log, segment, id, brokerId }: SegmentCopy) {
     producerSnapshot:
       readIfPresent(log.context.disk, offsetPath(log.directory, endOffset, SNAPSHOT_SUFFIX)) ??
         new ProducerSnapshotWriter(0).toBytes(),
-    leaderEpoch: encodeCheckpoint(epochs.map(({ epoch, startOffset }) => `${epoch} ${startOffset}`)),
+    leaderEpoch: new LeaderEpochCache(epochs).encode(),
     // Also those whose markers come later: the next leader may have a log that begins before such a marker, and then
     // it does not know that records here belong to it.
     transaction: TxnIndex.of(abortedTransactions(log, segment.baseOffset, { endOffset })).encode(),
   };
-  const { indexes, ranges } = joined(parts);
+  const { indexes, ranges } = joinIndexes(parts);
   const described: TieredSegment = {
     id,
     baseOffset: segment.baseOffset,
@@ -121,6 +124,8 @@ async function describe({ log, segment, id, brokerId }: SegmentCopy) {
     copiedMs: log.context.clock.wallMs(),
     epochs: epochsIn(epochs, Math.max(segment.baseOffset, log.logStartOffset)),
     indexes: ranges,
+    hasAborted: ranges.transaction !== null,
+    isEncoded,
   };
   return { indexes, described };
 }
@@ -137,8 +142,8 @@ function epochsIn(epochs: TieredSegment["epochs"], offset: number): TieredSegmen
   }));
 }
 
-/** Puts the parts one behind the other. */
-function joined(parts: { readonly [Part in keyof IndexRanges]: Uint8Array }) {
+/** The object of the indexes, and their places in it. */
+export function joinIndexes(parts: { readonly [Part in keyof IndexRanges]: Uint8Array }) {
   const ranges: { -readonly [Part in keyof IndexRanges]: IndexRanges[Part] } = { ...NO_RANGES };
   let position = 0;
   for (const part of INDEX_PARTS) {
@@ -146,7 +151,11 @@ function joined(parts: { readonly [Part in keyof IndexRanges]: Uint8Array }) {
     if (part !== "transaction" || byteLength > 0) ranges[part] = { position, byteLength };
     position += byteLength;
   }
-  return { indexes: concatenate(INDEX_PARTS.map((part) => parts[part])), ranges };
+  const ordered = INDEX_PARTS.map((part) => parts[part]);
+  return {
+    indexes: { ...contentOf(concatenate(ordered)), parts: ordered.map(({ length }) => length) },
+    ranges,
+  };
 }
 
 const NO_RANGES: IndexRanges = {

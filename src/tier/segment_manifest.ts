@@ -17,8 +17,8 @@ export const INDEX_PARTS = ["offset", "timestamp", "producerSnapshot", "leaderEp
 export type IndexPart = (typeof INDEX_PARTS)[number];
 export type IndexRanges = { readonly [Part in IndexPart]: ObjectRange | null };
 
-/** A stored segment. */
-export interface TieredSegment {
+/** What a leader keeps in memory of a stored segment. */
+export interface SegmentEntry {
   readonly id: Uuid;
   readonly baseOffset: number;
   /** The offset behind its last record. */
@@ -26,11 +26,19 @@ export interface TieredSegment {
   /** Of the batches. */
   readonly sizeBytes: number;
   readonly maxTimestampMs: number;
+  /** The leader epochs of its records, ascending. */
+  readonly epochs: readonly EpochEntry[];
+  /** Whether it has an index of aborted transactions. */
+  readonly hasAborted: boolean;
+  /** Whether it may be compressed or encrypted. Then its manifest must be read before its other objects. */
+  readonly isEncoded: boolean;
+}
+
+/** A stored segment, as its manifest describes it. */
+export interface TieredSegment extends SegmentEntry {
   readonly brokerId: NodeId;
   /** When it was copied, in Unix milliseconds. */
   readonly copiedMs: number;
-  /** The leader epochs of its records, ascending. */
-  readonly epochs: readonly EpochEntry[];
   readonly indexes: IndexRanges;
 }
 
@@ -109,6 +117,8 @@ export function decodeManifest(bytes: Uint8Array): TieredSegment {
     copiedMs: metadata.number("eventTimestampMs"),
     epochs,
     indexes: Object.fromEntries(INDEX_PARTS.map((part) => [part, rangeIn(indexes, part)])) as IndexRanges,
+    hasAborted: rangeIn(indexes, "transaction") !== null,
+    isEncoded: manifest.value("isEncoded") === true,
   };
 }
 

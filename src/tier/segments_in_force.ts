@@ -6,11 +6,11 @@
  */
 
 import type { KnownEpochs } from "../log/leader_epoch_cache.ts";
-import type { TieredSegment } from "./segment_manifest.ts";
+import type { SegmentEntry } from "./segment_manifest.ts";
 
 /** The part of a segment that counts. */
-export interface SegmentInForce {
-  readonly segment: TieredSegment;
+export interface SegmentInForce<S extends SegmentEntry = SegmentEntry> {
+  readonly segment: S;
   readonly from: number;
   /** The offset behind the part. */
   readonly to: number;
@@ -29,12 +29,15 @@ export const ANY_LINEAGE: Lineage = {
 };
 
 /** The parts that count, ascending and without overlaps. */
-export function segmentsInForce(stored: readonly TieredSegment[], lineage: Lineage): SegmentInForce[] {
+export function segmentsInForce<S extends SegmentEntry>(
+  stored: readonly S[],
+  lineage: Lineage,
+): SegmentInForce<S>[] {
   const ordered = [...stored].sort((a, b) =>
     lastEpoch(a) - lastEpoch(b) || startOf(a) - startOf(b) || b.endOffset - a.endOffset
   );
-  const inForce: SegmentInForce[] = [];
-  let covering: TieredSegment | null = null;
+  const inForce: SegmentInForce<S>[] = [];
+  let covering: SegmentEntry | null = null;
   for (const segment of ordered) {
     const from = startOf(segment);
     // A leader writes an offset once: a segment that it stored again, perhaps after a restart, is the same.
@@ -58,21 +61,38 @@ export function storedUpTo(inForce: readonly SegmentInForce[], offset: number): 
   return end;
 }
 
+/** The offsets from `from` on and below `to`. */
+export interface OffsetRange {
+  readonly from: number;
+  readonly to: number;
+}
+
+/** The parts of a range that no segment holds. */
+export function gapsIn(inForce: readonly SegmentInForce[], range: OffsetRange): OffsetRange[] {
+  const gaps: OffsetRange[] = [];
+  let end = range.from;
+  for (const { from, to } of [...inForce, { from: range.to, to: range.to }]) {
+    if (Math.min(from, range.to) > end) gaps.push({ from: end, to: Math.min(from, range.to) });
+    end = Math.max(end, to);
+  }
+  return gaps;
+}
+
 /** The place of the part that holds `offset`, -1 when none does. */
 export function indexOfOffset(inForce: readonly SegmentInForce[], offset: number): number {
   return inForce.findIndex(({ from, to }) => from <= offset && offset < to);
 }
 
 /** Of records that were given up before their segment was copied, the epochs say nothing. */
-function startOf({ baseOffset, epochs }: TieredSegment): number {
+export function startOf({ baseOffset, epochs }: SegmentEntry): number {
   return Math.max(baseOffset, epochs[0]!.startOffset);
 }
 
-function lastEpoch({ epochs }: TieredSegment): number {
+export function lastEpoch({ epochs }: SegmentEntry): number {
   return epochs.at(-1)!.epoch;
 }
 
 /** Where the records of its last epoch end in the leader's log: those behind it were lost in an unclean election. */
-function endInLog(segment: TieredSegment, { epochs, logEndOffset }: Lineage): number {
+function endInLog(segment: SegmentEntry, { epochs, logEndOffset }: Lineage): number {
   return epochs.endOffsetFor(lastEpoch(segment), logEndOffset).endOffset;
 }

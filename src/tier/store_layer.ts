@@ -1,6 +1,6 @@
 /** A store that delegates to another one; subclasses override single methods. */
 
-import type { ObjectContent, ObjectRange, ObjectStore, StoredObject } from "./object_store.ts";
+import type { ListOptions, ObjectContent, ObjectRange, ObjectStore, StoredObject } from "./object_store.ts";
 
 export class StoreLayer implements ObjectStore {
   protected readonly below: ObjectStore;
@@ -17,8 +17,8 @@ export class StoreLayer implements ObjectStore {
     return this.below.get(key, range, into);
   }
 
-  list(prefix: string): Promise<StoredObject[]> {
-    return this.below.list(prefix);
+  list(prefix: string, options?: ListOptions): Promise<StoredObject[]> {
+    return this.below.list(prefix, options);
   }
 
   folders(): Promise<string[]> {

@@ -1,29 +1,61 @@
 /** Reads a topic's partitions from a store, without their logs. */
 
 import type { Uuid } from "../core/ids.ts";
-import { MANIFEST, offsetOfStart } from "./object_keys.ts";
+import { mergeDiscards, readDiscards, startOfMarkers, withoutDiscarded } from "./history/discards.ts";
+import type { History } from "./history/history.ts";
+import { isCutShort } from "./listed_segments.ts";
+import {
+  baseOffsetOf,
+  LOG,
+  MANIFEST,
+  partitionPrefix,
+  segmentKey,
+  stemOf,
+  SUMMARY,
+  type TieredPartition,
+} from "./object_keys.ts";
 import type { ObjectStore, StoredObject } from "./object_store.ts";
+import { type PartitionObjects, sortObjects } from "./partition_objects.ts";
 import { type Manifests, readManifests } from "./read_manifests.ts";
-import { ANY_LINEAGE, type SegmentInForce, segmentsInForce } from "./segments_in_force.ts";
+import type { SegmentEntry, TieredSegment } from "./segment_manifest.ts";
+import { isLedByKafka, readSummary } from "./segment_summary.ts";
+import {
+  ANY_LINEAGE,
+  gapsIn,
+  type OffsetRange,
+  type SegmentInForce,
+  segmentsInForce,
+} from "./segments_in_force.ts";
 
 export interface StoredPartition extends Manifests {
   readonly topic: string;
   readonly topicId: Uuid;
   readonly index: number;
-  readonly objects: readonly StoredObject[];
-  readonly inForce: readonly SegmentInForce[];
+  readonly objects: PartitionObjects;
+  /** Of the segments that have a manifest and all their batches. */
+  readonly inForce: readonly SegmentInForce<TieredSegment>[];
+  /** The keys of the segments that have a manifest and not all their batches. Deleted ones are left out. */
+  readonly withoutBatches: readonly string[];
+  /** The objects with batches that have no usable manifest, and that no leader has discarded. */
+  readonly withoutManifest: readonly StoredObject[];
+  /** The records below this offset were deleted by a recorded decision. */
+  readonly deletedTo: number;
   readonly startOffset: number;
-  /** The offset behind the last record. */
+  /** The offset behind the last record that the store is known to have had. */
   readonly endOffset: number;
 }
 
-/** Reads the partitions in a topic's folder, ascending. Throws StoreError. */
-export async function readStoredTopic(store: ObjectStore, folder: string): Promise<StoredPartition[]> {
+/** Reads the partitions in a topic's folder, ascending, as one history has them. Throws StoreError. */
+export async function readStoredTopic(
+  store: ObjectStore,
+  folder: string,
+  history: History,
+): Promise<StoredPartition[]> {
   const partitions = Map.groupBy(await store.list(`${folder}/`), ({ key }) => key.split("/", 2)[1]!);
   const read: StoredPartition[] = [];
   for (const [name, objects] of partitions) {
     if (/^\d{1,10}$/.test(name)) {
-      read.push(await readPartition(store, { folder, index: Number(name) }, objects));
+      read.push(await readPartition(store, { folder, index: Number(name), history }, objects));
     }
   }
   return read.sort((a, b) => a.index - b.index);
@@ -31,26 +63,53 @@ export async function readStoredTopic(store: ObjectStore, folder: string): Promi
 
 async function readPartition(
   store: ObjectStore,
-  { folder, index }: { readonly folder: string; readonly index: number },
-  objects: readonly StoredObject[],
+  { folder, index, history }: { readonly folder: string; readonly index: number; readonly history: History },
+  listed: readonly StoredObject[],
 ): Promise<StoredPartition> {
+  const objects = sortObjects(listed, history);
   const { segments, faults } = await readManifests(
     store,
-    objects.filter(({ key }) => key.endsWith(MANIFEST)),
+    [...objects.segments.values()].flatMap((one) => one[MANIFEST] ?? []),
   );
-  const minStart = objects.reduce((start, { key }) => Math.max(start, offsetOfStart(key) ?? 0), 0);
-  const inForce = segmentsInForce([...segments.values()], ANY_LINEAGE).filter(({ to }) => to > minStart);
+  const discards = mergeDiscards(await Promise.all(objects.discards.map((one) => readDiscards(store, one))));
+  const start = startOfMarkers(objects.starts, discards);
+  const inForceOf = <S extends SegmentEntry>(of: Iterable<readonly [string, S]>) =>
+    segmentsInForce(withoutDiscarded(new Map(of), discards), ANY_LINEAGE).filter(({ to }) => to > start);
+  const hasBatches = ([key, segment]: [string, TieredSegment]) =>
+    !isCutShort(segment, objects.segments.get(key)!);
+  const partition = { topic: folder.slice(0, -23), topicId: folder.slice(-22) as Uuid, index };
+  const summary = await summaryOf(store, partition, { history, segments });
+  const known = inForceOf<SegmentEntry>([...summary, ...segments]);
+  const withoutManifest = [...objects.segments]
+    .filter(([key]) => !segments.has(key) && (discards.get(stemOf(key)) ?? Infinity) > baseOffsetOf(key))
+    .flatMap(([, one]) => one[LOG] ?? []);
   return {
-    topic: folder.slice(0, -23),
-    topicId: folder.slice(-22) as Uuid,
-    ...{ index, objects, segments, faults, inForce },
-    startOffset: Math.max(minStart, inForce[0]?.from ?? 0),
-    endOffset: inForce.at(-1)?.to ?? minStart,
+    ...{ ...partition, objects, segments, faults, withoutManifest },
+    inForce: inForceOf([...segments].filter(hasBatches)),
+    withoutBatches: [...segments].filter((one) => !hasBatches(one) && inForceOf([one]).length > 0).map((
+      [key],
+    ) => key),
+    deletedTo: start,
+    startOffset: Math.max(start, known[0]?.from ?? 0),
+    endOffset: known.at(-1)?.to ?? start,
   };
 }
 
-/** The parts of a partition that the store does not have between its first and its last record. */
-export function gapsIn({ inForce }: StoredPartition): { readonly from: number; readonly to: number }[] {
-  return inForce.slice(1).map(({ from }, index) => ({ from: inForce[index]!.to, to: from }))
-    .filter(({ from, to }) => from < to);
+/** The segments of the summary, which also tells of those whose objects are all gone. */
+async function summaryOf(
+  store: ObjectStore,
+  partition: TieredPartition,
+  { history, segments }: Pick<Manifests, "segments"> & { readonly history: History },
+): Promise<[string, SegmentEntry][]> {
+  const summary = await readSummary(store, partitionPrefix(partition) + SUMMARY, history);
+  if (summary === null || typeof summary === "string") return [];
+  const entries = new Map(
+    summary.segments.map((one) => [segmentKey(partition, one.baseOffset, one.id), one]),
+  );
+  return isLedByKafka([...segments].flatMap(([key, one]) => entries.has(key) ? [] : one)) ? [] : [...entries];
+}
+
+/** The offsets between a partition's first and its last record that no usable segment has. */
+export function missingIn({ inForce, startOffset, endOffset }: StoredPartition): OffsetRange[] {
+  return gapsIn(inForce, { from: startOffset, to: endOffset });
 }

@@ -1,5 +1,6 @@
 /** Reads stretches of stored segments: finds the position of an offset, and verifies the batches. */
 
+import { DecodeError } from "../core/errors.ts";
 import type { Long } from "../core/long.ts";
 import { RecentClients, runSteps } from "../core/runner.ts";
 import type { TxnIndexEntry } from "../log/inspect/index_entries.ts";
@@ -9,9 +10,9 @@ import { abortedTransactions } from "../log/producers/aborted_transactions.ts";
 import { TimeIndex } from "../log/time_index.ts";
 import { TxnIndex } from "../log/txn_index.ts";
 import { batchBytes, BatchView, checkFrame, LOG_OVERHEAD_BYTES, verifyBatch } from "../records/batch.ts";
-import { INDEXES, LOG, segmentKey, type TieredPartition } from "./object_keys.ts";
+import { INDEXES, LOG, MANIFEST, segmentKey, type TieredPartition } from "./object_keys.ts";
 import { type ObjectRange, type ObjectStore, StoreError } from "./object_store.ts";
-import type { IndexPart, TieredSegment } from "./segment_manifest.ts";
+import { decodeManifest, type IndexPart, type IndexRanges, type SegmentEntry } from "./segment_manifest.ts";
 import { indexOfOffset, type SegmentInForce } from "./segments_in_force.ts";
 import { Stretch, type StretchPlace } from "./stretch.ts";
 
@@ -22,7 +23,7 @@ export const STRETCH_BYTES = 2 * 1024 * 1024;
  * this is new each time, and others would wait for it: copying 8 MiB took 5 ms, and 2 MiB 0.15 ms.
  */
 export const LONG_STRETCH_BYTES = 2 * STRETCH_BYTES;
-/** How many segments' transaction indexes are cached. */
+/** How many segments' manifests and transaction indexes are cached. */
 const KNOWN_SEGMENTS = 16;
 
 export interface StretchLoaderParts {
@@ -31,12 +32,19 @@ export interface StretchLoaderParts {
   readonly log: () => PartitionLog;
   /** Rejects with StoreError when the store does not tell. */
   readonly inForce: () => Promise<readonly SegmentInForce[]>;
+  /** An object of a segment, whose key has no suffix, is missing or damaged. The read may still succeed. */
+  readonly onFault?: (key: string, error: StoreError) => void;
 }
+
+/** An object has other bytes than were stored. */
+export class DamagedObjectError extends StoreError {}
 
 export class StretchLoader {
   readonly #parts: StretchLoaderParts;
   /** The offset index that was used last: readers go on in the same segment. */
-  #index: { readonly id: string; readonly offsets: OffsetIndex } | null = null;
+  #offsets: { readonly id: string; readonly offsets: OffsetIndex } | null = null;
+  /** Of the segments whose manifests were read last. */
+  readonly #ranges = new Map<string, IndexRanges>();
   #clients: RecentClients | null = null;
   /** What ended in the segments with aborted transactions that were asked for last. */
   readonly #aborted = new Map<string, TxnIndex>();
@@ -55,6 +63,7 @@ export class StretchLoader {
     const found = inForce[at];
     if (found === undefined) throw new StoreError(`read ${this.#name}: offset ${offset} is not stored`);
     const segmentKey = this.#keyOf(found.segment);
+    if (found.segment.isEncoded) await this.#rangesOf(found.segment);
     // Compaction may have left nothing of it.
     if (found.segment.sizeBytes === 0) {
       return new Stretch({ ...found, segmentKey, endPosition: 0 }, new Uint8Array(0), []);
@@ -63,11 +72,11 @@ export class StretchLoader {
       ? before.endPosition
       : await this.#positionOf(found.segment, offset);
     while (true) {
-      const bytes = await this.#read(segmentKey, found.segment, {
-        position,
-        byteLength: endOfRead(position, byteLength) - position,
+      const range = { position, byteLength: endOfRead(position, byteLength) - position };
+      const { bytes, from, to, length } = await this.#watched(found.segment, async () => {
+        const bytes = await this.#read(segmentKey, found.segment, range);
+        return { bytes, ...await this.#checked(bytes, found) };
       });
-      const { from, to, length } = await this.#checked(bytes, found);
       position += length;
       // Behind its last batch a segment may have offsets without records.
       const isLast = position >= found.segment.sizeBytes;
@@ -84,10 +93,17 @@ export class StretchLoader {
   }
 
   /** An offset in the segment before which all its records are older than `timestampMs`. Throws StoreError. */
-  async offsetBefore(segment: TieredSegment, timestampMs: Long): Promise<number> {
-    const index = TimeIndex.decode(segment.baseOffset, await this.#indexPart(segment, "timestamp"));
-    if (index === null) throw damaged(this.#keyOf(segment), "timestamp index");
-    return index.offsetBefore(timestampMs);
+  async offsetBefore(segment: SegmentEntry, timestampMs: Long): Promise<number> {
+    const decode = (bytes: Uint8Array) => TimeIndex.decode(segment.baseOffset, bytes);
+    const index = await this.#index(segment, "timestamp", decode).catch(withoutIndex);
+    return index?.offsetBefore(timestampMs) ?? segment.baseOffset;
+  }
+
+  /** Forgets the indexes in memory, because they may have been built again. */
+  clear(): void {
+    this.#offsets = null;
+    this.#ranges.clear();
+    this.#aborted.clear();
   }
 
   get #name(): string {
@@ -95,28 +111,59 @@ export class StretchLoader {
     return `${topic}-${index}`;
   }
 
-  #keyOf({ baseOffset, id }: TieredSegment): string {
+  #keyOf({ baseOffset, id }: SegmentEntry): string {
     return segmentKey(this.#parts.partition, baseOffset, id);
   }
 
-  async #positionOf(segment: TieredSegment, offset: number): Promise<number> {
+  async #positionOf(segment: SegmentEntry, offset: number): Promise<number> {
     if (offset <= segment.baseOffset) return 0;
-    if (this.#index?.id !== segment.id) {
-      const bytes = await this.#indexPart(segment, "offset");
-      const offsets = OffsetIndex.decode(segment.baseOffset, bytes, segment.sizeBytes);
-      if (offsets === null) throw damaged(this.#keyOf(segment), "offset index");
-      this.#index = { id: segment.id, offsets };
+    if (this.#offsets?.id !== segment.id) {
+      const decode = (bytes: Uint8Array) => OffsetIndex.decode(segment.baseOffset, bytes, segment.sizeBytes);
+      const offsets = await this.#index(segment, "offset", decode).catch(withoutIndex);
+      if (offsets === null) return 0;
+      this.#offsets = { id: segment.id, offsets };
     }
-    return this.#index.offsets.positionFor(offset);
+    return this.#offsets.offsets.positionFor(offset);
   }
 
-  #indexPart(segment: TieredSegment, part: IndexPart): Promise<Uint8Array> {
-    const range = segment.indexes[part];
-    if (range === null || range.byteLength === 0) return Promise.resolve(new Uint8Array(0));
-    return this.#parts.store.get(this.#keyOf(segment) + INDEXES, range);
+  /** Reads one of a segment's indexes. `decode` returns null for a damaged one. */
+  async #index<T>(
+    segment: SegmentEntry,
+    part: IndexPart,
+    decode: (bytes: Uint8Array) => T | null,
+  ): Promise<T> {
+    const key = this.#keyOf(segment);
+    const range = (await this.#rangesOf(segment))[part];
+    return await this.#watched(segment, async () => {
+      const isEmpty = range === null || range.byteLength === 0;
+      const index = decode(isEmpty ? new Uint8Array(0) : await this.#parts.store.get(key + INDEXES, range));
+      if (index === null) throw damaged(key + INDEXES, `${part} index`);
+      return index;
+    });
   }
 
-  async #read(key: string, { sizeBytes }: TieredSegment, range: ObjectRange): Promise<Uint8Array> {
+  /** Reads the manifest, from which the store also learns how the segment is encoded. */
+  async #rangesOf(segment: SegmentEntry): Promise<IndexRanges> {
+    const key = this.#keyOf(segment) + MANIFEST;
+    return this.#ranges.get(segment.id) ?? await this.#watched(segment, async () => {
+      try {
+        return remember(this.#ranges, segment.id, decodeManifest(await this.#parts.store.get(key)).indexes);
+      } catch (error) {
+        throw error instanceof DecodeError ? damaged(key, error.message) : error;
+      }
+    });
+  }
+
+  async #watched<T>(segment: SegmentEntry, task: () => Promise<T>): Promise<T> {
+    try {
+      return await task();
+    } catch (error) {
+      if (isFault(error)) this.#parts.onFault?.(this.#keyOf(segment), error);
+      throw error;
+    }
+  }
+
+  async #read(key: string, { sizeBytes }: SegmentEntry, range: ObjectRange): Promise<Uint8Array> {
     const { position } = range;
     const remaining = sizeBytes - position;
     if (remaining < LOG_OVERHEAD_BYTES) throw damaged(key, "end");
@@ -175,6 +222,7 @@ export class StretchLoader {
     const log = this.#parts.log();
     const local = abortedTransactions(log, Math.max(parts.at(-1)!.to, log.logStartOffset), { endOffset: to });
     for (const [index, part] of parts.entries()) {
+      if (!part.segment.hasAborted) continue;
       const aborted = await this.#indexOfAborted(part.segment);
       const endOffset = index === 0 ? Infinity : part.to;
       for (let at = aborted.ceiling(Math.max(from, part.from)); at < aborted.count; at++) {
@@ -186,16 +234,26 @@ export class StretchLoader {
     yield* local;
   }
 
-  async #indexOfAborted(segment: TieredSegment): Promise<TxnIndex> {
-    if (segment.indexes.transaction === null) return NONE_ABORTED;
-    const known = this.#aborted.get(segment.id);
-    if (known !== undefined) return known;
-    const index = TxnIndex.decode(await this.#indexPart(segment, "transaction"));
-    if (index === null) throw damaged(this.#keyOf(segment), "transaction index");
-    if (this.#aborted.size >= KNOWN_SEGMENTS) this.#aborted.delete(this.#aborted.keys().next().value!);
-    this.#aborted.set(segment.id, index);
-    return index;
+  async #indexOfAborted(segment: SegmentEntry): Promise<TxnIndex> {
+    return this.#aborted.get(segment.id) ??
+      remember(this.#aborted, segment.id, await this.#index(segment, "transaction", TxnIndex.decode));
   }
+}
+
+function remember<T>(known: Map<string, T>, id: string, value: T): T {
+  if (known.size >= KNOWN_SEGMENTS) known.delete(known.keys().next().value!);
+  known.set(id, value);
+  return value;
+}
+
+function isFault(error: unknown): error is StoreError {
+  return error instanceof DamagedObjectError || error instanceof StoreError && error.isMissing;
+}
+
+/** Without a usable index, a segment is read from its beginning. */
+function withoutIndex(error: unknown): null {
+  if (isFault(error)) return null;
+  throw error;
 }
 
 /**
@@ -206,8 +264,6 @@ function endOfRead(position: number, byteLength: number): number {
   return (Math.floor((position + STRETCH_BYTES / 2) / byteLength) + 1) * byteLength;
 }
 
-const NONE_ABORTED = new TxnIndex();
-
 function damaged(key: string, what: string): StoreError {
-  return new StoreError(`read ${key}: the object is damaged: ${what}`);
+  return new DamagedObjectError(`read ${key}: the object is damaged: ${what}`);
 }

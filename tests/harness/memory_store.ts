@@ -1,6 +1,12 @@
 /** A store in memory. */
 
-import type { ObjectContent, ObjectRange, ObjectStore, StoredObject } from "../../src/tier/object_store.ts";
+import {
+  type ObjectContent,
+  type ObjectRange,
+  type ObjectStore,
+  type StoredObject,
+  StoreError,
+} from "../../src/tier/object_store.ts";
 
 export class MemoryStore implements ObjectStore {
   readonly objects = new Map<string, Uint8Array>();
@@ -15,7 +21,10 @@ export class MemoryStore implements ObjectStore {
   }
 
   get(key: string, range?: ObjectRange): Promise<Uint8Array> {
-    const bytes = this.objects.get(key)!;
+    const bytes = this.objects.get(key);
+    if (bytes === undefined) {
+      return Promise.reject(new StoreError(`read ${key}: missing`, { isMissing: true }));
+    }
     const { position, byteLength } = range ?? { position: 0, byteLength: bytes.length };
     return Promise.resolve(bytes.slice(position, position + byteLength));
   }

@@ -2,19 +2,22 @@
 
 import type { NodeId, Uuid } from "../../src/core/ids.ts";
 import { silentLogger } from "../../src/core/logger.ts";
+import { Prng } from "../../src/core/prng.ts";
 import type { LogConfig } from "../../src/log/log_config.ts";
 import { RetentionClock } from "../../src/log/retention/retention_clock.ts";
 import type { PartitionLog } from "../../src/log/partition_log.ts";
 import type { Disk } from "../../src/platform/disk.ts";
+import { EncodedStore } from "../../src/tier/encoding/encoded_store.ts";
 import { FolderStore } from "../../src/tier/folder_store.ts";
-import type { TieredPartition } from "../../src/tier/object_keys.ts";
+import { partitionPrefix, SUMMARY, type TieredPartition } from "../../src/tier/object_keys.ts";
 import type { ObjectStore } from "../../src/tier/object_store.ts";
-import { PartitionTier } from "../../src/tier/partition_tier.ts";
+import { PartitionTier, type TierContext } from "../../src/tier/partition_tier.ts";
 import { ReadMemory } from "../../src/tier/read_memory.ts";
 import { TIER_TIMES } from "../../src/tier/tier_times.ts";
 import { batches } from "../../src/records/batch.ts";
 import { appended, batchOf, manualPlatform, openTinyLog, RestlessTime } from "./log_world.ts";
 import { CrashDisk } from "./crash_disk.ts";
+import { soleWriter } from "./store_rights.ts";
 
 export const partition: TieredPartition = {
   topic: "orders",
@@ -27,6 +30,9 @@ export const KEPT = { retentionMs: -1, retentionBytes: -1, copyLagMs: 0, copyLag
 
 /** The clock and the timers of all tiers here. */
 export const time = new RestlessTime();
+
+/** Tiers draw the ids of their objects from it, so that no two have the same. */
+const random = new Prng(1);
 
 /** A log whose batches fill a segment each, all of them replicated; the last segment is open. */
 export async function logOf(segments: number, config: Partial<LogConfig> = {}): Promise<PartitionLog> {
@@ -61,11 +67,13 @@ export function tierOn(
   store: ObjectStore = new FolderStore(disk, "/store"),
   memory: ReadMemory = readMemory(),
   isLeader = () => true,
+  context: Partial<TierContext> = {},
 ): PartitionTier {
-  const platform = manualPlatform(disk, time);
+  const platform = { ...manualPlatform(disk, time), random };
   return new PartitionTier(
     {
-      store,
+      ...{ store, cachedStore: store, rights: soleWriter(), isFollowing: false },
+      isEncoding: store instanceof EncodedStore,
       times: TIER_TIMES,
       platform,
       retentionClock: new RetentionClock(time.clock),
@@ -73,9 +81,17 @@ export function tierOn(
       memory,
       brokerId: 1 as NodeId,
       copyTurn: () => Promise.resolve(),
+      ...context,
     },
     partition,
-    { log, isLeader, isNew: false, onCome() {}, onStale() {} },
+    {
+      log,
+      isLeader,
+      isNew: false,
+      mayBeLost: log.logEndOffset === 0 && log.epochs.latestEpoch > 0,
+      onCome() {},
+      onStale() {},
+    },
   );
 }
 
@@ -107,10 +123,15 @@ export async function readStored(tier: PartitionTier, offset: number, to: number
   return found;
 }
 
-/** The names of all files of a store. */
+/** Makes the store as an earlier release has left it. */
+export function removeSummary(disk: Disk): Promise<void> {
+  return new FolderStore(disk, "/store").remove(partitionPrefix(partition) + SUMMARY);
+}
+
+/** The names of all files of a store, without its summaries. */
 export function filesOn(disk: Disk, folder = "/store"): string[] {
   if (!disk.exists(folder)) return [];
   return disk.list(folder).flatMap(({ name, isDirectory }) =>
-    isDirectory ? filesOn(disk, `${folder}/${name}`) : [name]
+    isDirectory ? filesOn(disk, `${folder}/${name}`) : name === SUMMARY ? [] : [name]
   );
 }

@@ -31,7 +31,10 @@ async function startOwner() {
   await fill(writer, place, 3);
   await until(() => storedFiles(folder, ".rsm-manifest").length === 2, "the closed segments");
   await until(
-    () => storedFiles(`${folder}/backup`, "").some((one) => one.includes("/metadata/")),
+    () =>
+      storedFiles(`${folder}/backup`, "").some((one) =>
+        one.endsWith(".checkpoint") && Deno.readTextFileSync(one).includes("orders")
+      ),
     "the metadata",
   );
   return { owner: node, folder, settings: { ...tieredNode(folder), "remote.storage.read.only": true } };

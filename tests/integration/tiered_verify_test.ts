@@ -59,8 +59,8 @@ Deno.test("verify: remote storage that is sound, and what is damaged, missing or
     assert.ok(damages.some((text) => one.test(text)), `${one} in ${damages.join("\n")}`);
   }
   assert.deepEqual(of("note").map((text) => text.replace(/^.*\./, "")), [
-    "indexes: has no manifest: it is being copied, or the leader removes it within hours",
-    "log: has no manifest: it is being copied, or the leader removes it within hours",
+    "indexes: has no manifest: it is being copied, or the leader repairs or removes it within hours",
+    "log: has no manifest: it is being copied, or the leader repairs or removes it within hours",
   ]);
   const { partitions, segments, notes } = findings.at(-1)!;
   assert.deepEqual([partitions, segments, notes], [1, 2, 2]);

@@ -21,6 +21,7 @@ import { Transcript } from "../../src/simulation/transcript.ts";
 import { StoreError } from "../../src/tier/object_store.ts";
 import { PartitionTier } from "../../src/tier/partition_tier.ts";
 import { ReadMemory } from "../../src/tier/read_memory.ts";
+import { soleWriter } from "../harness/store_rights.ts";
 import { fillLog, logOf, readStored } from "../harness/tier_world.ts";
 
 const SEEDS = Number(Deno.env.get("SLUICE_STORE_SEEDS") ?? 3);
@@ -96,9 +97,11 @@ class StoreWorld {
     const clock = new MachineClock(this.scheduler, { driftPpm: 0, wallMs: 0, monotonicMs: 0 });
     const platform = { clock, timers: new MachineTimers(this.scheduler, clock, life), random: this.prng };
     const limits = { running: () => 10, waiting: () => 100, isThrottled: () => false };
+    const store = this.bucket.clientOf(life);
     return new PartitionTier(
       {
-        ...{ store: this.bucket.clientOf(life), times: TIMES, platform, logger: silentLogger },
+        ...{ store, cachedStore: store, rights: soleWriter(), isFollowing: false, isEncoding: false },
+        ...{ times: TIMES, platform, logger: silentLogger },
         ...{
           memory: new ReadMemory(platform, limits),
           brokerId: 1 as NodeId,
@@ -107,7 +110,7 @@ class StoreWorld {
         },
       },
       partition,
-      { log, isLeader, isNew: false, onCome() {}, onStale() {} },
+      { log, isLeader, isNew: false, mayBeLost: false, onCome() {}, onStale() {} },
     );
   }
 
@@ -124,7 +127,7 @@ class StoreWorld {
       (_, at) => tier.startOffset + at,
     );
     assert.deepEqual(found, wanted);
-    const names = [...this.bucket.objects.keys()].filter((key) => !key.endsWith(".log-start"));
+    const names = [...this.bucket.objects.keys()].filter((key) => !/(log-start|summary.json)$/.test(key));
     const manifests = names.filter((key) => key.endsWith(".rsm-manifest"));
     assert.equal(names.length, 3 * manifests.length, names.join("\n"));
   }

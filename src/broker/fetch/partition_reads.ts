@@ -64,6 +64,8 @@ export function readPartition(
   if (typeof found === "number") return refusedRead(found, replica);
   const epochError = found.checkEpoch(wanted.currentLeaderEpoch);
   if (epochError !== ErrorCode.NONE) return refusedRead(epochError, replica);
+  const isEndUnknown = found.tier?.isEndUnknown === true;
+  if (isEndUnknown && wanted.fetchOffset > 0) return refusedRead(ErrorCode.OFFSET_NOT_AVAILABLE, replica);
   let { fetchOffset } = wanted;
   if (isStored(found, wanted, reader)) {
     const read = readStored(found, wanted, options);

@@ -107,7 +107,7 @@ function answerOne(broker: BrokerContext, asked: Asked, requested: Requested): A
   const isBehind = asked.request.replicaId < 0 && partition.highWatermark < partition.epochStartOffset;
   const wanted = timestamp === EARLIEST && asked.request.replicaId >= 0 ? EARLIEST_LOCAL : timestamp;
   const look = () => lookUp(partition, wanted, readableEnd(partition, asked.request));
-  const isLocal = partition.tier === null || onlyLocal.has(wanted);
+  const isLocal = partition.tier === null || onlyLocal.has(wanted) && !partition.tier.isEndUnknown;
   const answer = (position: Position | number): Answer => {
     // A new leader does not know its predecessor's high watermark yet; its own may be lower than what clients have
     // already seen (KIP-207).

@@ -87,6 +87,7 @@ async function writeOne(
       await broker.groups.endTransaction(partition.index, { ...ended, transactionVersion }),
     );
   }
+  if (partition.tier?.isEndUnknown === true) return ErrorCode.NOT_LEADER_OR_FOLLOWER;
   const batch = txnMarkerBatch({ ...ended, timestamp: broker.platform.clock.wallMs() });
   const result = partition.appendMarker(batch, { transactionVersion });
   if (result.error !== null) return appendErrorCode[result.error];

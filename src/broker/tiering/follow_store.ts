@@ -4,29 +4,127 @@
  * are woken, and `local.retention.*` says how much of it the disk keeps.
  */
 
+import { readHistory } from "../../tier/history/claim.ts";
+import { History } from "../../tier/history/history.ts";
+import { hasSameBatch } from "../../tier/history/log_comparison.ts";
+import type { StoreRights } from "../../tier/history/store_rights.ts";
 import { type ObjectStore, StoreError } from "../../tier/object_store.ts";
 import type { PartitionTier } from "../../tier/partition_tier.ts";
-import { ANY_LINEAGE, segmentsInForce } from "../../tier/segments_in_force.ts";
+import { indexOfOffset, storedUpTo } from "../../tier/segments_in_force.ts";
 import type { Stretch } from "../../tier/stretch.ts";
 import { StretchLoader } from "../../tier/stretch_loader.ts";
+import { TIER_TIMES } from "../../tier/tier_times.ts";
 import type { Partition } from "../partition.ts";
+import { readChanges, type VersionOf } from "./store_changes.ts";
+import type { BrokerParts } from "./tiering.ts";
 
-/** Brings the log to where the store ends now. Throws StoreError. */
-export async function followStore(
+/** The state of a partition at its last listing. */
+interface Followed {
+  readonly version: string | null;
+  /** When it is listed again without a change, by the monotonic clock. */
+  readonly dueMs: number;
+  /** The id of the segment that had the log's last record. */
+  readonly lastId: string | undefined;
+}
+
+/** The rights of a node that follows: its history is that of the writer, and its own writes do nothing. */
+export class StoreFollower implements StoreRights {
+  history = History.ANY;
+  readonly #parts: BrokerParts & { readonly store: ObjectStore };
+  /** Null for the store of an earlier release, which has no list of changes. */
+  #versionOf: VersionOf | null = null;
+  #readMs = -Infinity;
+  #reading: Promise<void> | null = null;
+  readonly #followed = new WeakMap<PartitionTier, Followed>();
+
+  constructor(parts: BrokerParts & { readonly store: ObjectStore }) {
+    this.#parts = parts;
+  }
+
+  /** Reads the writer's history and its changes, once for all partitions that have their turn. */
+  async confirm(): Promise<void> {
+    const { platform, config } = this.#parts;
+    if (platform.clock.monotonicMs() - this.#readMs < config.get("remote.log.manager.task.interval.ms")) {
+      return;
+    }
+    await (this.#reading ??= this.#read().finally(() => this.#reading = null));
+  }
+
+  mayRemove(): boolean {
+    return false;
+  }
+
+  async #read(): Promise<void> {
+    const { store, platform, metadata: { image: { clusterId } } } = this.#parts;
+    const beganMs = platform.clock.monotonicMs();
+    // The history is read last, so that it has the terms of all changes.
+    const versionOf = await readChanges(store, clusterId);
+    this.history = await readHistory(store, clusterId);
+    this.#versionOf = this.history === History.ANY ? null : versionOf;
+    this.#readMs = beganMs;
+  }
+
+  /** Brings the log to where the store ends now. `store` may have a cache. Throws StoreError. */
+  async follow(partition: Partition, tier: PartitionTier, store: ObjectStore): Promise<void> {
+    await this.confirm();
+    const nowMs = this.#parts.platform.clock.monotonicMs();
+    const version = this.#versionOf?.(partition.topicId, partition.index) ?? null;
+    const before = this.#followed.get(tier);
+    const isSame = version !== null && version === before?.version;
+    if (isSame && nowMs < before.dueMs && !tier.isStale) return;
+    await tier.refresh();
+    if (partition.tier !== tier) return;
+    if (await mustRestart(partition, tier, { store, lastId: before?.lastId })) {
+      await this.#restart(partition, tier);
+    }
+    await append(partition, tier, store);
+    // A store may list an object later than the change that announced it.
+    const dueMs = nowMs + (isSame || before === undefined ? TIER_TIMES.sweepMs : TIER_TIMES.listingMs);
+    const { inForce } = tier;
+    const lastId = inForce[indexOfOffset(inForce, partition.log.logEndOffset - 1)]?.segment.id;
+    this.#followed.set(tier, { version, dueMs, lastId });
+  }
+
+  /** Empties the log. Consumers get all earlier records from the store. */
+  async #restart(partition: Partition, tier: PartitionTier): Promise<void> {
+    const { log, log: { logEndOffset } } = partition;
+    const offset = tier.inForce.at(-1)?.to ?? 0;
+    await log.truncateFullyAndStartAt(offset);
+    partition.fetches.finish();
+    this.#parts.logger.info("a log starts again where remote storage ends, which does not continue it", {
+      ...{ partition: log.name, logEndOffset, offset },
+    });
+  }
+}
+
+/**
+ * Whether the store does not continue the log: its next records are gone, or the other cluster has replaced the last
+ * ones after an unclean election or a restore.
+ */
+async function mustRestart(
   partition: Partition,
-  tier: PartitionTier,
-  store: ObjectStore,
-): Promise<void> {
-  await tier.refresh();
-  // The log knows the epochs of the other cluster only up to its end.
-  const stored = segmentsInForce(tier.segments, ANY_LINEAGE);
-  const endOffset = stored.at(-1)?.to ?? 0;
-  const { log } = partition;
-  // What would come next was given up while this node was stopped.
-  const startOffset = stored[0]?.from ?? 0;
-  if (log.logEndOffset < startOffset) await log.truncateFullyAndStartAt(startOffset);
-  const inForce = () => Promise.resolve(stored);
-  const loader = new StretchLoader({ store, partition, log: () => log, inForce });
+  { inForce, hasDiscards }: PartitionTier,
+  { store, lastId }: { readonly store: ObjectStore; readonly lastId: string | undefined },
+): Promise<boolean> {
+  const { log, log: { logStartOffset, logEndOffset } } = partition;
+  const last = inForce.at(-1);
+  if (last === undefined) return hasDiscards && logEndOffset > 0;
+  if (storedUpTo(inForce, logEndOffset) !== last.to) return true;
+  const offset = logEndOffset - 1;
+  const segment = inForce[indexOfOffset(inForce, offset)]?.segment;
+  if (offset < logStartOffset || segment === undefined || segment.id === lastId) return false;
+  return await hasSameBatch({ store, partition, log }, segment, { offset }) === false;
+}
+
+async function append(partition: Partition, tier: PartitionTier, store: ObjectStore): Promise<void> {
+  const [{ log }, { inForce }] = [partition, tier];
+  const endOffset = inForce.at(-1)?.to ?? 0;
+  const loader = new StretchLoader({
+    store,
+    partition,
+    log: () => log,
+    inForce: () => Promise.resolve(inForce),
+  });
   let before: Stretch | undefined;
   for (let offset = log.logEndOffset; offset < endOffset; offset = before.to) {
     before = await loader.load(offset, before);

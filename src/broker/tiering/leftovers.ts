@@ -8,15 +8,17 @@ import { messageOf } from "../../core/errors.ts";
 import type { Uuid } from "../../core/ids.ts";
 import type { MetadataChange } from "../../metadata/change.ts";
 import type { Timer } from "../../platform/platform.ts";
-import { CLUSTERS } from "../../tier/marked_store.ts";
+import { clustersIn } from "../../tier/marked_store.ts";
 import { partitionPrefix, topicIdOfFolder } from "../../tier/object_keys.ts";
 import { StoreError } from "../../tier/object_store.ts";
 import { TIER_TIMES } from "../../tier/tier_times.ts";
 import type { Partition } from "../partition.ts";
 import type { TieringParts } from "./tiering.ts";
 
-/** The first search says early that this cluster stores something here. */
+/** A folder goes at its second search, so the first one is early. */
 const FIRST_SEARCH_MS = 1_000;
+/** The interval of checks whether this node may remove objects. */
+const WAIT_MS = 1_000;
 
 export class Leftovers {
   readonly #parts: TieringParts;
@@ -24,6 +26,9 @@ export class Leftovers {
   #gone: Partition[] = [];
   /** The unknown folders of the last search. */
   #unknown: ReadonlySet<string> = new Set();
+  /** The prefixes of deleted partitions that this node may not remove yet. */
+  #waiting: string[] = [];
+  #waitTimer: Timer | null = null;
   #timer: Timer;
   #isStopped = false;
 
@@ -41,13 +46,27 @@ export class Leftovers {
     const gone = this.#gone;
     this.#gone = [];
     for (const partition of gone) {
-      if (topics.get(partition.topicId)?.after === null) void this.#remove(partitionPrefix(partition));
+      if (topics.get(partition.topicId)?.after === null) this.#waiting.push(partitionPrefix(partition));
     }
+    if (gone.length > 0) this.#removeWaiting();
+  }
+
+  #removeWaiting(): void {
+    const { rights, platform } = this.#parts;
+    this.#waitTimer?.cancel();
+    if (this.#waiting.length === 0 || this.#isStopped) return;
+    // The right is the same for all folders.
+    if (!rights.mayRemove(this.#waiting[0]!)) {
+      this.#waitTimer = platform.timers.after(WAIT_MS, () => this.#removeWaiting());
+      return;
+    }
+    for (const prefix of this.#waiting.splice(0)) void this.#remove(prefix, "its topic was deleted");
   }
 
   stop(): void {
     this.#isStopped = true;
     this.#timer.cancel();
+    this.#waitTimer?.cancel();
   }
 
   #searchAfter(delayMs: number): Timer {
@@ -59,14 +78,17 @@ export class Leftovers {
   }
 
   async #search(): Promise<void> {
-    const { store, metadata, logger } = this.#parts;
+    const { store, rights, metadata, logger } = this.#parts;
     try {
-      if (!await this.#isAlone() || !this.#isSearcher) return;
+      if (!this.#isSearcher || !await this.#isAlone()) return;
       const isKnown = (id: Uuid | null) => id === null || metadata.topicById(id) !== undefined;
       const unknown = (await store.folders()).filter((name) => !isKnown(topicIdOfFolder(name)));
       const before = this.#unknown;
       this.#unknown = new Set(unknown);
-      for (const name of unknown) if (before.has(name)) await this.#remove(`${name}/`);
+      for (const name of unknown) {
+        if (!before.has(name) || !rights.mayRemove(`${name}/`)) continue;
+        await this.#remove(`${name}/`, "the cluster has no topic with this id");
+      }
     } catch (error) {
       if (!(error instanceof StoreError)) throw error;
       logger.warn("could not look for deleted topics in remote storage", { reason: messageOf(error) });
@@ -83,19 +105,18 @@ export class Leftovers {
   /** Whether only this cluster uses the store. Otherwise unknown topics may belong to another cluster. */
   async #isAlone(): Promise<boolean> {
     const { store, metadata, logger } = this.#parts;
-    const own = CLUSTERS + metadata.image.clusterId;
-    const other = (await store.list(CLUSTERS)).find(({ key }) => key !== own)?.key.slice(CLUSTERS.length);
+    const other = (await clustersIn(store)).find((id) => id !== metadata.image.clusterId);
     if (other === undefined) return true;
     const message = "remote storage is not searched for deleted topics: another cluster uses it too";
     logger.info(message, { cluster: other });
     return false;
   }
 
-  async #remove(prefix: string): Promise<void> {
+  async #remove(prefix: string, reason: string): Promise<void> {
     const { store, logger } = this.#parts;
     try {
       await store.removeFolder(prefix);
-      logger.info("removed a deleted partition from remote storage", { prefix });
+      logger.info("removed a deleted partition from remote storage", { prefix, reason });
     } catch (error) {
       if (!(error instanceof StoreError)) throw error;
       logger.warn("could not remove a deleted partition from remote storage; it is tried again later", {

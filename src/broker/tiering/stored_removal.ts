@@ -1,29 +1,31 @@
 /** Removes a partition's segments from remote storage after its topic has disabled it (KIP-950). */
 
-import type { Clock } from "../../platform/platform.ts";
-import { MANIFEST, partitionPrefix, type TieredPartition } from "../../tier/object_keys.ts";
-import type { ObjectStore } from "../../tier/object_store.ts";
-import type { TierTimes } from "../../tier/tier_times.ts";
+import type { Random } from "../../platform/platform.ts";
+import { newObjectId } from "../../tier/history/history.ts";
+import { offsetOfStart, partitionPrefix, startKey } from "../../tier/object_keys.ts";
+import { contentOf } from "../../tier/object_store.ts";
+import type { RemovalParts } from "../../tier/removal.ts";
+import type { Partition } from "../partition.ts";
 
-export interface StoredRemovalParts {
-  readonly store: ObjectStore;
-  readonly times: TierTimes;
-  readonly clock: Clock;
+export interface StoredRemovalParts extends RemovalParts {
+  readonly random: Random;
   /** Whether this broker leads the partition for certain, and its topic still has no remote storage. */
   readonly isWanted: () => boolean;
 }
 
 export class StoredRemoval {
   readonly #parts: StoredRemovalParts;
-  readonly #prefix: string;
+  readonly #partition: Partition;
   readonly #beganMs: number;
   #doneMs: number | null = null;
   #running: Promise<void> = Promise.resolve();
+  /** The key of the last marker that was stored here. */
+  #marked = "";
   #isClosed = false;
 
-  constructor(parts: StoredRemovalParts, partition: TieredPartition) {
+  constructor(parts: StoredRemovalParts, partition: Partition) {
     this.#parts = parts;
-    this.#prefix = partitionPrefix(partition);
+    this.#partition = partition;
     this.#beganMs = parts.clock.monotonicMs();
   }
 
@@ -42,17 +44,39 @@ export class StoredRemoval {
   }
 
   async #remove(): Promise<void> {
-    const { store, clock } = this.#parts;
-    const keys = (await store.list(this.#prefix)).map(({ key }) => key);
-    // Without its manifest a segment does not count, whatever is left of it.
-    const [manifests, others] = [true, false].map((is) =>
-      keys.filter((key) => key.endsWith(MANIFEST) === is)
-    );
-    for (const key of [...manifests!, ...others!]) {
-      if (this.#isClosed || !this.#parts.isWanted()) return;
-      await store.remove(key);
+    const { store, rights, clock, logger } = this.#parts;
+    const prefix = partitionPrefix(this.#partition);
+    const keys = (await store.list(prefix)).map(({ key }) => key);
+    if (keys.length > 0) {
+      await rights.confirm();
+      const isMarker = (key: string) => offsetOfStart(key) !== null;
+      const markers = [...keys.filter(isMarker), ...await this.#markStart(keys)];
+      for (const key of [...keys.filter((one) => !isMarker(one)), ...markers]) {
+        if (!this.#isWanted || !rights.mayRemove(prefix)) return;
+        await store.remove(key);
+      }
+      const reason = "its topic has turned remote storage off";
+      logger.info("removed a partition from remote storage", { prefix, reason });
     }
     this.#doneMs = clock.monotonicMs();
+  }
+
+  /**
+   * Records that the stored records are deleted, and resolves with the key of a new marker. If the topic turns remote
+   * storage on before all objects are removed, nobody must repair the rest or miss the others.
+   */
+  async #markStart(keys: readonly string[]): Promise<string[]> {
+    const { store, rights, random } = this.#parts;
+    const { logStartOffset } = this.#partition.log;
+    if (!this.#isWanted || keys.includes(this.#marked)) return [];
+    const id = newObjectId({ term: rights.history.current, lastCrc: 0 }, random);
+    const key = this.#marked = startKey(this.#partition, logStartOffset, id);
+    await store.put(key, contentOf(new Uint8Array(0)));
+    return [key];
+  }
+
+  get #isWanted(): boolean {
+    return !this.#isClosed && this.#parts.isWanted();
   }
 
   close(): void {

@@ -12,6 +12,7 @@ import type { MetadataChange } from "../../metadata/change.ts";
 import { backoffMs } from "../../platform/backoff.ts";
 import { DiskError } from "../../platform/disk.ts";
 import type { Platform, Timer } from "../../platform/platform.ts";
+import type { StoreRights } from "../../tier/history/store_rights.ts";
 import { type ObjectStore, StoreError } from "../../tier/object_store.ts";
 import { PartitionTier, type TierContext } from "../../tier/partition_tier.ts";
 import { ReadMemory } from "../../tier/read_memory.ts";
@@ -19,23 +20,32 @@ import { TIER_TIMES, type TierTimes } from "../../tier/tier_times.ts";
 import type { MetadataCache } from "../metadata_cache.ts";
 import type { Partition } from "../partition.ts";
 import type { ReplicaManager } from "../replica_manager.ts";
-import { followStore } from "./follow_store.ts";
+import { StoreFollower } from "./follow_store.ts";
 import { Leftovers } from "./leftovers.ts";
+import { ChangesWriter } from "./store_changes.ts";
 import { StoredRemoval } from "./stored_removal.ts";
 import { StoreLimits } from "./store_limits.ts";
 
-export interface TieringParts {
+/** The parts of a broker that remote storage uses. */
+export interface BrokerParts {
   readonly nodeId: NodeId;
   readonly config: BrokerConfig;
   readonly logger: Logger;
   readonly platform: Platform;
-  readonly store: ObjectStore;
-  /** {@link TIER_TIMES} unless set. */
-  readonly times?: TierTimes;
   readonly replicas: ReplicaManager;
   readonly metadata: MetadataCache;
   /** Whether this broker surely still leads its partitions, because it has not missed heartbeats. */
   readonly isInTouch: () => boolean;
+  /** Sends a heartbeat at once. */
+  readonly tellController: () => void;
+}
+
+export interface TieringParts extends Omit<BrokerParts, "tellController"> {
+  readonly store: ObjectStore;
+  /** A {@link StoreFollower} on a node that only reads. */
+  readonly rights: StoreRights;
+  /** {@link TIER_TIMES} unless set. */
+  readonly times?: TierTimes | undefined;
 }
 
 /** The work on one partition. */
@@ -61,6 +71,7 @@ export class Tiering {
   /** Removals, finished or not, of partitions that are led here. */
   readonly #removals = new WeakMap<Partition, StoredRemoval>();
   readonly #leftovers: Leftovers;
+  readonly #changes: ChangesWriter;
   /** Those whose turn it is, as soon as others are done. */
   readonly #waiting: Task[] = [];
   #running = 0;
@@ -69,7 +80,7 @@ export class Tiering {
 
   constructor(parts: TieringParts) {
     this.#parts = parts;
-    const { nodeId, config, logger, platform, times = TIER_TIMES } = parts;
+    const { nodeId, config, logger, platform, store, rights, times = TIER_TIMES } = parts;
     const memory = new ReadMemory(platform, {
       running: () => config.get("remote.log.reader.threads"),
       waiting: () => config.get("remote.log.reader.max.pending.tasks"),
@@ -79,9 +90,13 @@ export class Tiering {
     const copyTurn = (bytes: number) => limits.copies.take(bytes);
     const { retentionClock } = parts.replicas;
     this.#context = {
-      ...{ store: limits.store, times, platform, retentionClock, logger, memory, brokerId: nodeId, copyTurn },
+      ...{ store, rights, times, platform, retentionClock, logger, memory, brokerId: nodeId, copyTurn },
+      cachedStore: limits.store,
+      isFollowing: rights instanceof StoreFollower,
+      isEncoding: config.get("rsm.config.compression.enabled") || config.get("rsm.config.encryption.enabled"),
     };
     this.#leftovers = new Leftovers(parts);
+    this.#changes = new ChangesWriter(parts);
     this.#timer = this.#lookLater();
   }
 
@@ -104,10 +119,10 @@ export class Tiering {
   }
 
   #removalOf(partition: Partition): StoredRemoval {
-    const { store, times, platform: { clock } } = this.#context;
+    const { platform: { clock, random } } = this.#context;
     const isWanted = () =>
       partition.isLeader && this.#parts.isInTouch() && partition.log.config.tier === null;
-    const removal = new StoredRemoval({ store, times, clock, isWanted }, partition);
+    const removal = new StoredRemoval({ ...this.#context, clock, random, isWanted }, partition);
     this.#removals.set(partition, removal);
     return removal;
   }
@@ -121,6 +136,7 @@ export class Tiering {
       },
       isLeader: () => partition.isLeader && this.#parts.isInTouch(),
       isNew,
+      mayBeLost: partition.log.logEndOffset === 0 && partition.leaderEpoch > 0,
       onCome: () => partition.fetches.onStored(),
       onStale: () => this.#runSoon(partition),
     });
@@ -153,6 +169,7 @@ export class Tiering {
     this.#context.memory.close();
     this.#limits.close();
     this.#leftovers.stop();
+    this.#changes.stop();
   }
 
   #end({ partition, tier, timer }: Task): void {
@@ -206,14 +223,16 @@ export class Tiering {
       this.#onFailed(task, error);
     }
     if (task.tier instanceof PartitionTier) task.tier.onWorked(task.reason);
+    if (task.reason === null && !this.#context.isFollowing) this.#changes.onWorked();
     this.#running--;
     if (this.#isCurrent(task)) this.#queueLater(task);
     this.#next();
   }
 
   #work({ partition, tier }: Task): Promise<void> {
-    const isFollowing = tier instanceof PartitionTier && this.#parts.config.get("remote.storage.read.only");
-    return isFollowing ? followStore(partition, tier, this.#context.store) : tier.work();
+    const { rights, cachedStore } = this.#context;
+    const isFollowing = tier instanceof PartitionTier && rights instanceof StoreFollower;
+    return isFollowing ? rights.follow(partition, tier, cachedStore) : tier.work();
   }
 
   #queueLater(task: Task): void {

@@ -29,7 +29,7 @@ export async function rebuildCluster(
   checkEmpty(context, directory);
   const store = await openStoreAt(from, options, context);
   await say(context, `reading ${from}\n`);
-  const cluster = await findCluster(store, options.cluster);
+  const cluster = await findCluster(store, options.cluster, platform);
   checkEnds(cluster);
   const former = [...cluster.image.brokers.keys()];
   const nodeId = asNodeId(options.nodeId ?? Math.min(...former, former.length === 0 ? 1 : Infinity));
@@ -53,9 +53,9 @@ export async function rebuildCluster(
 
 /** The next records of a partition would take the offsets of those whose manifest cannot be read, and replace them. */
 function checkEnds({ partitions }: StoredCluster): void {
-  for (const { faults, endOffset } of partitions) {
+  for (const { faults, inForce, deletedTo } of partitions) {
     for (const [key, reason] of faults) {
-      if (baseOffsetOf(key) < endOffset) continue;
+      if (baseOffsetOf(key) < (inForce.at(-1)?.to ?? deletedTo)) continue;
       throw new CommandError(
         `${key}: ${reason}. The newest records of the partition may be in this segment: try again, and if you ` +
           "can do without them, remove the object first",
@@ -99,5 +99,5 @@ function nextSteps(
     (join.length === 0
       ? ""
       : `Then its other nodes, each with an empty directory:\n${join.slice(0, 4).join("")}`) +
-    "Never start a node with its old data again: two clusters would write to the same storage.\n";
+    "While the old cluster runs, the new one only reads the storage. It takes over when the old one has stopped.\n";
 }

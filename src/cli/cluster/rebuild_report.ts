@@ -6,7 +6,6 @@ import type { TopicImage } from "../../metadata/image.ts";
 import type { RebuiltPositions } from "../../node/rebuild/group_positions.ts";
 import { partitionKey, type StoredCluster } from "../../node/rebuild/stored_cluster.ts";
 import { SCHEMAS_TOPIC } from "../../registry/topic.ts";
-import { gapsIn } from "../../tier/stored_partition.ts";
 
 /** How many lines there are at most about each kind of loss. */
 const MAX_LINES = 20;
@@ -20,8 +19,15 @@ function topicsToTell({ image, schemas }: StoredCluster): TopicImage[] {
 
 export function describeFound(cluster: StoredCluster, positions: readonly RebuiltPositions[]): string {
   const { clusterId, copiedMs, partitions, schemas } = cluster;
-  const records = sum(partitions.map(({ startOffset, endOffset }) => endOffset - startOffset));
-  const bytes = sum(partitions.flatMap(({ segments }) => [...segments.values()].map((one) => one.sizeBytes)));
+  const records = sum(
+    partitions.map(({ startOffset, endOffset, missing }) =>
+      endOffset - startOffset - sum(missing.map(({ from, to }) => to - from))
+    ),
+  );
+  const bytes = sum(
+    partitions.flatMap(({ inForce, repairable }) => [...inForce.map(({ segment }) => segment), ...repairable])
+      .map((one) => one.sizeBytes),
+  );
   const topics = topicsToTell(cluster);
   const groups = sum(positions.map((one) => one.groups.size));
   return `Cluster ${clusterId}, last copied at ${new Date(copiedMs).toISOString()}:\n` +
@@ -38,16 +44,22 @@ export function describeLost(cluster: StoredCluster, positions: readonly Rebuilt
   const stored = new Map(partitions.map((one) => [partitionKey(one.topicId, one.index), one.endOffset]));
   const lines = topics.flatMap((topic) => lostIn(topic, cluster, stored));
   const gaps = partitions.flatMap((one) =>
-    gapsIn(one).map(({ from, to }) =>
-      `  ${one.topic}-${one.index}: offsets ${from} to ${to - 1}, in the middle`
+    one.missing.map(({ from, to }) =>
+      `  ${one.topic}-${one.index}: offsets ${from} to ${to - 1}, ${
+        from === one.startOffset ? "at the beginning" : to === one.endOffset ? "at the end" : "in the middle"
+      }`
     )
+  );
+  const unreadable = partitions.flatMap((one) => one.unreadable).map((key) =>
+    `  ${key}: it has no manifest, and cannot be read without one`
   );
   const unused = sum(partitions.map(({ faults }) => faults.size));
   const movedBack = sum(positions.map((one) => one.movedBack));
-  return (lines.length + gaps.length === 0
+  return (lines.length + gaps.length + unreadable.length === 0
     ? "Nothing is known to be lost.\n"
     : "Lost, as far as the last copy tells:\n") +
-    shortened(lines) + shortened(gaps) +
+    shortened(lines) + shortened(gaps) + shortened(unreadable) + describeSegments(cluster) +
+    describeTransactions(cluster) +
     (movedBack === 0
       ? ""
       : `Positions of groups that were moved back, because they were among what is lost: ${
@@ -59,9 +71,37 @@ export function describeLost(cluster: StoredCluster, positions: readonly Rebuilt
     (unknownFolders.length === 0
       ? ""
       : "Deleted topics, or such as are newer than the last copy of the metadata. The cluster removes them from the " +
-        `storage an hour after its start, so copy before what you need: ${
+        `storage after remote.storage.takeover.hold.ms, so copy before what you need: ${
           unknownFolders.slice(0, MAX_LINES).join(", ")
         }\n`);
+}
+
+function describeSegments({ partitions }: StoredCluster): string {
+  const empty = partitions.flatMap(({ withoutBatches }) => withoutBatches).map((key) => `  ${key}`);
+  const counted = (count: number, text: string) => count === 0 ? "" : `${text}: ${withCommas(count)}\n`;
+  return (empty.length === 0 ? "" : `Segments whose batches are missing or cut short:\n${shortened(empty)}`) +
+    counted(
+      sum(partitions.map(({ repairable }) => repairable.length)),
+      "Segments with all their records whose manifests the cluster builds again",
+    ) +
+    counted(
+      sum(partitions.map(({ objects }) => objects.foreign.length)),
+      "Objects that do not count, because their cluster was replaced by a restored or rebuilt one",
+    );
+}
+
+/** Each partition ends where its own store does, whatever the other partitions of a transaction have. */
+function describeTransactions({ image, partitions }: StoredCluster): string {
+  const isUsed = image.topics.byName.has("__transaction_state") ||
+    partitions.some((one) => one.hasTransactions);
+  if (!isUsed || partitions.length === 0) return "";
+  const cut = partitions.flatMap(({ topic, index, cutTransactions }) =>
+    cutTransactions.map(({ producerId, firstOffset }) =>
+      `  ${topic}-${index}: the transaction of producer ${producerId} from offset ${firstOffset} on has lost its end`
+    )
+  );
+  return "Transactions may be incomplete: where some of their records are lost, consumers read the others as " +
+    `committed, also with read_committed.\n${shortened(cut)}`;
 }
 
 function lostIn(topic: TopicImage, { ends }: StoredCluster, stored: ReadonlyMap<string, number>): string[] {

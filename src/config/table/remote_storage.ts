@@ -105,6 +105,11 @@ export const remoteStorageConfigs = {
     60_000,
     { min: 1, acts: true, own: true },
   ),
+  "remote.storage.takeover.hold.ms": long(
+    "How long a cluster removes no older objects after it has taken remote storage over from another cluster with its id, as after a restore or a rebuild. Until then the other cluster can come back with all its records.",
+    604_800_000,
+    { min: 0, update: "cluster-wide", acts: true, own: true },
+  ),
   "remote.storage.cache.size.bytes": long(
     "How much disk may hold what was read from a bucket, for those who read the same; 0 for none. It takes at most a quarter of the free space.",
     1_073_741_824,

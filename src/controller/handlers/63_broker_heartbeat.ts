@@ -26,6 +26,7 @@ import {
 } from "../broker_changes.ts";
 import type { ControllerContext, PlanPoint } from "../context.ts";
 import { isRefusal } from "../outcome.ts";
+import { changesStoreUse, storeUseChanges } from "../store_use_changes.ts";
 
 /** The state of a broker before or after a heartbeat. */
 type Standing = "fenced" | "unfenced" | "stopping" | "may-stop";
@@ -39,7 +40,8 @@ export function brokerHeartbeatHandler(controller: ControllerContext): Handler {
       controller.loads.take(id, request.loads);
     }
     const tellLoads = controller.loads.isAsked(id);
-    const quick = answerQuickly(controller, request);
+    const isStoreChanged = changesStoreUse(controller, controller.quorum.image, request);
+    const quick = isStoreChanged ? null : answerQuickly(controller, request);
     if (quick !== null) return { ...quick, tellLoads };
     const outcome = await controller.write((at) => {
       const problem = at.view.staleBroker(request.brokerId, request.brokerEpoch);
@@ -100,11 +102,13 @@ function decide(controller: ControllerContext, at: PlanPoint, request: BrokerHea
       controller.heartbeats.isSlow(id, directoryOf(partition, id));
     records.push(...handOverSlow(view, broker, isSlow));
   }
+  const isLeaving = after === "stopping" && records.length > 0;
+  records.unshift(...storeUseChanges(controller, view.image, request));
   const isFenced = after === "fenced" || after === "may-stop";
   controller.heartbeats.touch(broker, {
     fenced: isFenced,
     metadataOffset: request.currentMetadataOffset,
-    shutdownOffset: after === "stopping" && records.length > 0 ? baseOffset + records.length - 1 : -1,
+    shutdownOffset: isLeaving ? baseOffset + records.length - 1 : -1,
   }, nowMs);
   return {
     records,

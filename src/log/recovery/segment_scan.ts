@@ -64,7 +64,7 @@ export interface ScanResult {
 
 /** One scan: a window of the file that moves forward. */
 class Scan {
-  readonly #file: DiskFile;
+  readonly #file: Pick<DiskFile, "read">;
   readonly #options: ScanOptions;
   readonly #view: BatchView;
   #window: Uint8Array<ArrayBuffer>;
@@ -76,7 +76,7 @@ class Scan {
   /** Where the last batch ends that is in place. */
   #nextOffset: number | null;
 
-  constructor(file: DiskFile, options: ScanOptions) {
+  constructor(file: Pick<DiskFile, "read">, options: ScanOptions) {
     this.#file = file;
     this.#options = options;
     this.#windowAt = options.from;
@@ -202,7 +202,7 @@ class Scan {
 }
 
 /** Scans a range of a segment file. Throws DiskError when it cannot be read. */
-export function scanSegment(file: DiskFile, options: ScanOptions): Steps<ScanResult> {
+export function scanSegment(file: Pick<DiskFile, "read">, options: ScanOptions): Steps<ScanResult> {
   return new Scan(file, options).run();
 }
 

@@ -73,7 +73,7 @@ async function removeOld(
 async function closeOld(log: PartitionLog, clock: Pick<RetentionClock, "limitMs">): Promise<void> {
   const { active, config: { retentionMs, retentionBytes } } = log;
   if (active.sizeBytes === 0 || log.logEndOffset > log.highWatermark) return;
-  const isOld = retentionMs >= 0 && await newestMs(log, active) < clock.limitMs(retentionMs);
+  const isOld = retentionMs >= 0 && await writtenMs(log, active) < clock.limitMs(retentionMs);
   if (!isOld && retentionBytes !== 0 || log.isBusy || active !== log.active) return;
   try {
     log.roll();
@@ -87,7 +87,7 @@ function* endOfOld(log: PartitionLog, limitMs: number): Steps<number> {
   let end = 0;
   for (const segment of [...log.segments.list]) {
     if (!mayGo(log, segment)) break;
-    if ((yield* waitFor(newestMs(log, segment))) >= limitMs) break;
+    if ((yield* waitFor((isTiered(log) ? writtenMs : newestMs)(log, segment))) >= limitMs) break;
     end = log.endOf(segment);
     yield;
   }
@@ -129,6 +129,15 @@ export async function newestMs(log: PartitionLog, segment: Segment): Promise<num
   const largestMs = await largestTimestamp(log, segment);
   const timestampMs = largestMs >= 0 ? largestMs : firstTimestampOf(segment);
   return timestampMs >= 0 ? Number(timestampMs) : log.context.disk.modifiedMs(segment.path(LOG_SUFFIX));
+}
+
+/**
+ * The same, but at most the time of the segment's last write. The disk of a tiered log goes by it: records with
+ * timestamps in the future would stay there although the store has them.
+ */
+export async function writtenMs(log: PartitionLog, segment: Segment): Promise<number> {
+  const timestampMs = await newestMs(log, segment);
+  return Math.min(timestampMs, log.context.disk.modifiedMs(segment.path(LOG_SUFFIX)));
 }
 
 /**

@@ -16,6 +16,7 @@ import { SCHEMAS_TOPIC } from "../../registry/topic.ts";
 import { encodeCheckpoint } from "../../log/checkpoint_file.ts";
 import { endsFolder, metadataFolder, positionsFolder, schemasFolder } from "../../tier/backup/backup_keys.ts";
 import { StoredVersions } from "../../tier/backup/stored_versions.ts";
+import type { StoreRights } from "../../tier/history/store_rights.ts";
 import { contentOf, type ObjectStore, StoreError } from "../../tier/object_store.ts";
 import { encodePositions } from "./group_positions.ts";
 import { isChanged, publicRecords } from "./public_metadata.ts";
@@ -26,6 +27,7 @@ export interface StoreBackupParts {
   readonly clusterId: string;
   readonly broker: Pick<Broker, "image" | "groups" | "partitions">;
   readonly store: ObjectStore;
+  readonly rights: StoreRights;
   readonly platform: Pick<Platform, "clock" | "timers">;
   readonly config: BrokerConfig;
   readonly logger: Logger;
@@ -52,8 +54,8 @@ export class StoreBackup {
 
   constructor(parts: StoreBackupParts) {
     this.#parts = parts;
-    this.#metadata = new StoredVersions(parts.store, metadataFolder(parts.clusterId));
-    this.#schemas = new StoredVersions(parts.store, schemasFolder(parts.clusterId));
+    this.#metadata = new StoredVersions(parts, metadataFolder(parts.clusterId));
+    this.#schemas = new StoredVersions(parts, schemasFolder(parts.clusterId));
     this.#timer = this.#copyLater();
   }
 
@@ -72,8 +74,9 @@ export class StoreBackup {
   }
 
   async #copy(): Promise<void> {
-    const { logger, broker } = this.#parts;
+    const { logger, broker, rights } = this.#parts;
     try {
+      await rights.confirm();
       await this.#copyMetadata();
       for (const coordinator of [...broker.groups.shards]) {
         if (!this.#isStopped) await this.#copyPositions(coordinator);
@@ -131,11 +134,11 @@ export class StoreBackup {
   /** The positions change only with the log that they are in. */
   async #copyPositions(coordinator: GroupRunner): Promise<void> {
     const { partition, isLoaded } = coordinator;
-    const { clusterId, store, platform } = this.#parts;
+    const { clusterId, platform } = this.#parts;
     const endOffset = partition.log.logEndOffset;
     let copied = this.#positions.get(coordinator);
     if (copied === undefined) {
-      const versions = new StoredVersions(store, positionsFolder(clusterId, partition.index));
+      const versions = new StoredVersions(this.#parts, positionsFolder(clusterId, partition.index));
       this.#positions.set(coordinator, copied = { versions, endOffset: 0 });
     }
     if (!isLoaded || endOffset === copied.endOffset) return;

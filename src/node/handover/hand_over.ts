@@ -18,15 +18,17 @@ import type { LogManager } from "../../log/log_manager.ts";
 import type { PartitionLog } from "../../log/partition_log.ts";
 import { readSlice } from "../../log/read/read_slice.ts";
 import { type MetadataImage, topicConfigs, type TopicImage } from "../../metadata/image.ts";
+import { storeUseOf } from "../../metadata/store_use.ts";
 import type { Disk } from "../../platform/disk.ts";
 import type { Platform } from "../../platform/platform.ts";
 import { batches } from "../../records/batch.ts";
 import { BatchBuilder } from "../../records/batch_builder.ts";
 import { recordsOf } from "../../records/record.ts";
+import { History } from "../../tier/history/history.ts";
 import { CLUSTERS } from "../../tier/marked_store.ts";
-import { topicFolder } from "../../tier/object_keys.ts";
+import { INDEXES, segmentKey, topicFolder } from "../../tier/object_keys.ts";
 import { hasObject, type ObjectStore } from "../../tier/object_store.ts";
-import { gapsIn, readStoredTopic, type StoredPartition } from "../../tier/stored_partition.ts";
+import { missingIn, readStoredTopic, type StoredPartition } from "../../tier/stored_partition.ts";
 import { commitAppend, openStoppedLogs } from "../stopped_logs.ts";
 import { readStoppedImage } from "../stopped_metadata.ts";
 import { CATALOGUE_TOPIC, cataloguePartitionOf, SegmentCatalogue } from "./segment_catalogue.ts";
@@ -94,12 +96,22 @@ async function checkCluster(image: MetadataImage, store: ObjectStore): Promise<T
 
 async function readStore(image: MetadataImage, store: ObjectStore): Promise<StoredPartition[]> {
   const partitions: StoredPartition[] = [];
+  const history = new History(storeUseOf(image).terms);
   for (const { name, id } of image.topics.byName.values()) {
     if (!asksForTiering(topicConfigs(image, name))) continue;
-    for (const stored of await readStoredTopic(store, topicFolder({ topic: name, topicId: id }))) {
+    for (const stored of await readStoredTopic(store, topicFolder({ topic: name, topicId: id }), history)) {
       // Such a segment would be taken for deleted.
       const [fault] = stored.faults;
       if (fault !== undefined) throw new UsageError(`${fault.join(": ")}; wanted segments that can be read`);
+      const [lacking] = stored.inForce.map(({ segment }) =>
+        segmentKey(stored, segment.baseOffset, segment.id)
+      )
+        .filter((key) => stored.objects.segments.get(key)?.[INDEXES] === undefined);
+      if (lacking !== undefined) {
+        throw new UsageError(
+          `${lacking}${INDEXES} is missing: start the node, which builds it again, and stop it`,
+        );
+      }
       partitions.push(stored);
     }
   }
@@ -126,7 +138,7 @@ function logOf(logs: LogManager, topic: string, index: number): PartitionLog {
 function placeOf(stored: StoredPartition, logs: LogManager): Place {
   const log = logOf(logs, stored.topic, stored.index);
   const beforeLog = { from: stored.endOffset, to: log.logStartOffset };
-  const gap = [...gapsIn(stored), beforeLog].find(({ from, to }) => from < to);
+  const gap = [...missingIn(stored), beforeLog].find(({ from, to }) => from < to);
   if (gap === undefined) return { stored, log, directory: logs.directoryOf(log) };
   throw new UsageError(
     `offsets ${gap.from} to ${gap.to - 1} of ${log.name} are neither in the store nor on the disk. ` +

@@ -24,7 +24,7 @@ export async function beginFollowing(
   const url = config.get("remote.storage.url");
   if (url === null) throw new UsageError("remote.storage.read.only: wanted remote.storage.url as well");
   const store = await openStore({ url, ...storeSettings(config) }, platform);
-  const cluster = await findCluster(store, config.get("cluster.id") ?? undefined);
+  const cluster = await findCluster(store, config.get("cluster.id") ?? undefined, platform);
   await rebuildDirectory(cluster, platform, {
     directory,
     nodeId: nodeId(config.get("node.id")),

@@ -1,10 +1,12 @@
 /** The metadata of a lost cluster, for a single node that has everything that is left of it. */
 
 import { type LeaderEpoch, NO_NODE, type NodeId, type Uuid } from "../../core/ids.ts";
+import { withRecovery } from "../../core/store_terms.ts";
 import { UNASSIGNED_DIRECTORY } from "../../metadata/directories.ts";
 import { ConfigResourceType, type PartitionImage } from "../../metadata/image.ts";
 import { partitionRecord, snapshotRecords } from "../../metadata/image_snapshot.ts";
 import type { MetadataRecordDraft } from "../../metadata/record_codec.ts";
+import { storeUseRecords } from "../../metadata/store_use.ts";
 import { partitionKey, type StoredCluster } from "./stored_cluster.ts";
 
 /** The node that the cluster begins with again. */
@@ -24,7 +26,7 @@ const SPARE_PRODUCER_IDS = 1_000_000;
  */
 export function* recordsAt(
   home: NewHome,
-  { image, leaderEpochs }: Pick<StoredCluster, "image" | "leaderEpochs">,
+  { image, leaderEpochs, history }: Pick<StoredCluster, "image" | "leaderEpochs" | "history">,
 ): Generator<MetadataRecordDraft> {
   const kept = {
     ...image,
@@ -41,6 +43,7 @@ export function* recordsAt(
       yield partitionRecord(topic, index, placeAt(home, partition, storedEpoch));
     }
   }
+  yield* storeUseRecords({ terms: withRecovery(history.terms) });
 }
 
 /** As if all replicas had stopped, this one last. It leads as soon as it is there, in a new epoch. */

@@ -2,6 +2,8 @@
 
 import { UsageError } from "../../core/errors.ts";
 import type { LeaderEpoch, Offset, Uuid } from "../../core/ids.ts";
+import type { Loop } from "../../core/runner.ts";
+import { NO_TERM } from "../../core/store_terms.ts";
 import { checkpointNumber, decodeCheckpoint } from "../../log/checkpoint_file.ts";
 import type { MetadataImage } from "../../metadata/image.ts";
 import type { OffsetAndEpoch } from "../../raft/types.ts";
@@ -18,9 +20,12 @@ import {
   schemasFolder,
 } from "../../tier/backup/backup_keys.ts";
 import { newestVersion } from "../../tier/backup/stored_versions.ts";
+import { readHistory } from "../../tier/history/claim.ts";
+import { History, termOfKey } from "../../tier/history/history.ts";
 import { topicIdOfFolder } from "../../tier/object_keys.ts";
 import type { ObjectStore, StoredObject } from "../../tier/object_store.ts";
-import { readStoredTopic, type StoredPartition } from "../../tier/stored_partition.ts";
+import { readStoredTopic } from "../../tier/stored_partition.ts";
+import { type RecoveredPartition, recoverPartition } from "./recovered_partition.ts";
 
 export interface StoredCluster {
   readonly clusterId: string;
@@ -29,7 +34,9 @@ export interface StoredCluster {
   readonly id: OffsetAndEpoch;
   /** When anything but segments was last copied, in Unix milliseconds. */
   readonly copiedMs: number;
-  readonly partitions: readonly StoredPartition[];
+  /** The history that wrote to the store last. Only its objects count. */
+  readonly history: History;
+  readonly partitions: readonly RecoveredPartition[];
   /** Folders of topics that the metadata do not have: deleted ones, or such as were too new. */
   readonly unknownFolders: readonly string[];
   /** Batches with committed offsets, by partition of `__consumer_offsets`. */
@@ -46,40 +53,66 @@ export function partitionKey(topicId: Uuid, index: number): string {
   return `${topicId} ${index}`;
 }
 
-/** How many topics are looked at together. */
+/** How many topics, and how many partitions, are looked at together. */
 const TOPICS = 8;
 
 /**
- * Reads everything but the segments themselves. `wanted` is a cluster id, for a store that several use. Throws
+ * Reads everything but the batches of complete segments. `wanted` is a cluster id, for a store that several use. Throws
  * {@link UsageError} when there is no such cluster, `StoreError`, and `DecodeError` for damaged objects.
  */
-export async function findCluster(store: ObjectStore, wanted: string | undefined): Promise<StoredCluster> {
+export async function findCluster(
+  store: ObjectStore,
+  wanted: string | undefined,
+  loop: Loop,
+): Promise<StoredCluster> {
   const objects = (await store.list(BACKUP)).filter(({ key }) => isWholeBackup(key));
   const folders = await store.folders();
   const clusterId = chooseCluster(objects, folders, wanted);
-  const metadata = newestVersion(objects, metadataFolder(clusterId));
+  const history = await readHistory(store, clusterId);
+  const metadata = newestVersion(objects, metadataFolder(clusterId), history);
   if (metadata === undefined) throw new UsageError(`the store has no metadata of cluster ${clusterId}`);
   const id = { offset: metadata.offset as Offset, epoch: metadata.epoch as LeaderEpoch };
   const image = imageOfSnapshot(clusterId, id, decodeSnapshot(await store.get(metadata.key)));
   const ofTopics = folders.filter((name) => topicIdOfFolder(name) !== null);
   const isKnown = (name: string) => image.topics.byId.get(topicIdOfFolder(name)!) !== undefined;
   const known = ofTopics.filter(isKnown);
-  const partitions: StoredPartition[] = [];
+  const partitions: RecoveredPartition[] = [];
   for (let at = 0; at < known.length; at += TOPICS) {
-    const group = known.slice(at, at + TOPICS).map((folder) => readStoredTopic(store, folder));
-    partitions.push(...(await Promise.all(group)).flat());
+    const group = known.slice(at, at + TOPICS).map((folder) => readStoredTopic(store, folder, history));
+    const stored = (await Promise.all(group)).flat();
+    for (let from = 0; from < stored.length; from += TOPICS) {
+      partitions.push(
+        ...await Promise.all(
+          stored.slice(from, from + TOPICS).map((one) => recoverPartition(store, one, loop)),
+        ),
+      );
+    }
   }
-  const schemas = newestVersion(objects, schemasFolder(clusterId));
-  const own = objects.filter(({ key }) => clusterOfBackup(key) === clusterId);
+  const schemas = newestVersion(objects, schemasFolder(clusterId), history);
+  const own = objects.filter(({ key }) => clusterOfBackup(key) === clusterId && history.owns(key));
   return {
     ...{ clusterId, image, id, partitions },
+    history: history === History.ANY ? historyOfObjects(own, partitions) : history,
     copiedMs: Math.max(...own.map(({ storedMs }) => storedMs)),
     unknownFolders: ofTopics.filter((name) => !isKnown(name)),
     schemas: schemas === undefined ? null : await store.get(schemas.key),
-    positions: await readPositions(store, own, { clusterId, image }),
+    positions: await readPositions(store, own, { clusterId, image, history }),
     ends: await readEnds(store, own.filter(({ key }) => key.startsWith(endsFolder(clusterId)))),
-    leaderEpochs: leaderEpochsIn(own, { clusterId, image, partitions }),
+    leaderEpochs: leaderEpochsIn(own, { clusterId, image, partitions, history }),
   };
+}
+
+/** For a store that names no history: all its objects count. */
+function historyOfObjects(
+  backups: readonly StoredObject[],
+  partitions: readonly RecoveredPartition[],
+): History {
+  const keys = partitions.flatMap(({ objects: { segments, starts, discards } }) => [
+    ...[...segments.keys(), ...starts, ...discards.map(({ key }) => key)],
+  ]);
+  const terms = new Set([...keys, ...backups.map(({ key }) => key)].map(termOfKey));
+  terms.delete(NO_TERM);
+  return new History([...terms].sort());
 }
 
 function chooseCluster(
@@ -107,12 +140,12 @@ function chooseCluster(
 async function readPositions(
   store: ObjectStore,
   objects: readonly StoredObject[],
-  { clusterId, image }: Pick<StoredCluster, "clusterId" | "image">,
+  { clusterId, image, history }: Pick<StoredCluster, "clusterId" | "image" | "history">,
 ): Promise<Map<number, Uint8Array>> {
   const positions = new Map<number, Uint8Array>();
   const { partitions = [] } = image.topics.byName.get("__consumer_offsets") ?? {};
   for (const index of partitions.keys()) {
-    const newest = newestVersion(objects, positionsFolder(clusterId, index));
+    const newest = newestVersion(objects, positionsFolder(clusterId, index), history);
     if (newest !== undefined) positions.set(index, await store.get(newest.key));
   }
   return positions;
@@ -120,11 +153,14 @@ async function readPositions(
 
 function leaderEpochsIn(
   objects: readonly StoredObject[],
-  { clusterId, image, partitions }: Pick<StoredCluster, "clusterId" | "image" | "partitions">,
+  { clusterId, image, partitions, history }: Pick<
+    StoredCluster,
+    "clusterId" | "image" | "partitions" | "history"
+  >,
 ): Map<string, number> {
   const epochs = new Map<string, number>();
-  for (const { topicId, index, segments } of partitions) {
-    for (const segment of segments.values()) {
+  for (const { topicId, index, segments, repairable } of partitions) {
+    for (const segment of [...segments.values(), ...repairable]) {
       const partition = partitionKey(topicId, index);
       epochs.set(partition, Math.max(epochs.get(partition) ?? -1, segment.epochs.at(-1)!.epoch));
     }
@@ -133,7 +169,7 @@ function leaderEpochsIn(
   for (const [name, folderOf] of Object.entries(folders)) {
     const topic = image.topics.byName.get(name);
     for (const index of topic?.partitions.keys() ?? []) {
-      const newest = newestVersion(objects, folderOf(clusterId, index));
+      const newest = newestVersion(objects, folderOf(clusterId, index), history);
       if (newest !== undefined) epochs.set(partitionKey(topic!.id, index), newest.epoch);
     }
   }

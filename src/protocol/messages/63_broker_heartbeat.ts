@@ -17,6 +17,7 @@ import {
   int64,
   message,
   OWN_TAGS,
+  string,
   uuid,
 } from "../schema.ts";
 
@@ -45,6 +46,8 @@ export const brokerHeartbeatRequest = message("BrokerHeartbeatRequest", {
         bytesPerSecond: int64("0+"),
       }),
     }, { nullable: "0+", default: null, tag: OWN_TAGS + 2 }),
+    /** The terms of remote storage that the broker knows and the metadata lack; null when it has no store. */
+    storeTerms: arrayOf(string, "0+", { nullable: "0+", default: null, tag: OWN_TAGS + 7 }),
   },
 });
 

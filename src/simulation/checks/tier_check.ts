@@ -2,7 +2,15 @@
 
 import type { Partition } from "../../broker/partition.ts";
 import type { Uuid } from "../../core/ids.ts";
-import { INDEXES, LOG, MANIFEST, offsetOfStart, topicIdOfFolder } from "../../tier/object_keys.ts";
+import {
+  DISCARDS,
+  INDEXES,
+  LOG,
+  MANIFEST,
+  offsetOfStart,
+  SUMMARY,
+  topicIdOfFolder,
+} from "../../tier/object_keys.ts";
 import type { SimCluster } from "../cluster/sim_cluster.ts";
 import type { Findings } from "../findings.ts";
 import { StoredRanges } from "./stored_ranges.ts";
@@ -64,6 +72,7 @@ export function orphansIn({ bucket, newestImage }: SimCluster): string[] {
     const topicId = topicIdOfFolder(key.slice(0, key.indexOf("/")));
     if (topicId === null) return false;
     if (newestImage?.topics.byId.get(topicId as Uuid) === undefined) return true;
+    if (key.endsWith(SUMMARY) || key.endsWith(DISCARDS)) return false;
     const start = offsetOfStart(key);
     if (start !== null) return start < starts.get(key.slice(0, key.lastIndexOf("/")))!;
     const segment = key.replace(/\.[a-z-]+$/, "");

@@ -1,10 +1,20 @@
 /**
- * A file of a cluster that is stored again whenever it has changed: `EPOCH-OFFSET.checkpoint` in a folder of its own.
- * The version with the latest epoch, then offset, counts, so that a deposed writer harms nothing.
+ * A file of a cluster that is stored again whenever it has changed: `TERM_EPOCH-OFFSET.checkpoint` in a folder of its own.
+ * Of the versions of a history, the one with the latest term, then epoch, then offset counts. So neither a deposed
+ * writer nor the time that a restore has discarded harms anything.
  */
 
+import { compareTexts } from "../../core/lists.ts";
+import { numberOfTerm } from "../../core/store_terms.ts";
+import { type History, termOfKey } from "../history/history.ts";
+import type { StoreRights } from "../history/store_rights.ts";
 import { contentOf, type ObjectStore, type StoredObject } from "../object_store.ts";
 import type { BackupFolder } from "./backup_keys.ts";
+
+export interface StoredVersionsParts {
+  readonly store: ObjectStore;
+  readonly rights: StoreRights;
+}
 
 /** The log position that a version reflects: the leader's epoch, and the offset behind the last record. */
 export interface Version {
@@ -13,47 +23,64 @@ export interface Version {
 }
 
 export class StoredVersions {
-  readonly #store: ObjectStore;
+  readonly #parts: StoredVersionsParts;
   readonly #folder: BackupFolder;
-  /** The keys in the folder, oldest first, also of versions that are not whole; null before they are listed. */
-  #keys: readonly string[] | null = null;
+  /** The keys in the folder, also of versions that are not whole; null before they are listed. */
+  #keys: Set<string> | null = null;
 
-  constructor(store: ObjectStore, folder: BackupFolder) {
-    this.#store = store;
+  constructor(parts: StoredVersionsParts, folder: BackupFolder) {
+    this.#parts = parts;
     this.#folder = folder;
   }
 
   /** Stores a version. The one before stays, because somebody may be reading it; older ones go. Throws StoreError. */
   async put(version: Version, bytes: Uint8Array): Promise<void> {
-    const key = this.#folder + nameOf(version);
-    const before = this.#keys ?? (await this.#store.list(this.#folder)).map((one) => one.key);
-    await this.#store.put(key, contentOf(bytes));
-    const keys = this.#keys = [...new Set([...before, key])].sort();
-    const whole = keys.filter(isVersion);
+    const { store, rights } = this.#parts;
+    await rights.confirm();
+    const key = `${this.#folder}${rights.history.current}_${nameOf(version)}.checkpoint`;
+    const keys = this.#keys ??= new Set((await store.list(this.#folder)).map((one) => one.key));
+    try {
+      await store.put(key, contentOf(bytes));
+    } catch (error) {
+      // It may have been stored all the same.
+      this.#keys = null;
+      throw error;
+    }
+    const whole = versionsIn([...keys.add(key)], rights.history);
     const oldest = whole[Math.min(whole.length - 2, whole.indexOf(key))] ?? key;
-    for (const old of keys.slice(0, keys.indexOf(oldest))) {
-      await this.#store.remove(old);
-      this.#keys = this.#keys.filter((one) => one !== old);
+    // A term that this node does not know yet has a higher number.
+    for (const old of keys) {
+      if (compareVersions(old, oldest) >= 0 || !rights.mayRemove(old)) continue;
+      await store.remove(old);
+      keys.delete(old);
     }
   }
 }
 
 function nameOf({ epoch, offset }: Version): string {
-  return `${String(epoch).padStart(10, "0")}-${String(offset).padStart(20, "0")}.checkpoint`;
+  return `${String(epoch).padStart(10, "0")}-${String(offset).padStart(20, "0")}`;
 }
 
-function isVersion(key: string): boolean {
-  return /\/\d{10}-\d{20}\.checkpoint$/.test(key);
+function compareVersions(a: string, b: string): number {
+  return numberOfTerm(termOfKey(a)) - numberOfTerm(termOfKey(b)) || compareTexts(a, b);
 }
 
-/** The newest of the versions in a folder, among these objects; undefined when there is none. */
+/** The whole versions of a history, oldest first. Those of earlier releases have no term. */
+function versionsIn(keys: readonly string[], history: History): string[] {
+  return keys.filter((key) => /\/(\w{12}_)?\d{10}-\d{20}\.checkpoint$/.test(key) && history.owns(key))
+    .sort(compareVersions);
+}
+
+/** The newest version of a history in a folder, among these objects; undefined when there is none. */
 export function newestVersion(
   objects: readonly StoredObject[],
   folder: BackupFolder,
-): (StoredObject & Version) | undefined {
-  const versions = objects.filter((one) => one.key.startsWith(folder) && isVersion(one.key));
-  const newest = versions.toSorted((a, b) => a.key < b.key ? -1 : 1).at(-1);
-  if (newest === undefined) return undefined;
-  const [epoch, offset] = newest.key.slice(folder.length).split(/[-.]/, 2).map(Number);
-  return { ...newest, epoch: epoch!, offset: offset! };
+  history: History,
+): (Version & { readonly key: string }) | undefined {
+  const key = versionsIn(objects.map(({ key }) => key).filter((key) => key.startsWith(folder)), history).at(
+    -1,
+  );
+  if (key === undefined) return undefined;
+  const [epoch, offset] = key.slice(folder.length).replace(/^.*_/, "").split(/[-.]/, 2).map(Number);
+  return { key, epoch: epoch!, offset: offset! };
 }

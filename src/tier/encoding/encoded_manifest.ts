@@ -38,6 +38,7 @@ export function plainManifest(bytes: Uint8Array): { plain: Uint8Array; encoding:
     segmentIndexes: ranges,
     compression: false,
     encryption: undefined,
+    isEncoded: true,
   };
   const encryption = isEncrypted ? encryptionIn(manifest.fields("encryption")) : null;
   return {

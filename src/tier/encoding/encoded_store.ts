@@ -19,7 +19,7 @@ import {
   StoreError,
 } from "../object_store.ts";
 import { StoreLayer } from "../store_layer.ts";
-import { contentBytesOf } from "./chunk_index.ts";
+import { type ChunkIndex, contentBytesOf } from "./chunk_index.ts";
 import { ChunkedContent, type ChunkFormat, decodeChunk } from "./chunks.ts";
 import { encodedManifest, plainManifest, type SegmentEncoding } from "./encoded_manifest.ts";
 import type { KeyRing } from "./key_ring.ts";
@@ -52,7 +52,7 @@ interface KnownSegment extends SegmentEncoding {
 }
 
 interface Written extends ChunkFormat {
-  readonly content: ChunkedContent;
+  readonly chunks: ChunkIndex;
 }
 
 export class EncodedStore extends StoreLayer {
@@ -171,14 +171,16 @@ export class EncodedStore extends StoreLayer {
     } catch (error) {
       // A segment is copied again under another id, so that this would stay in memory for good.
       this.#written.delete(segmentOf(key));
-      throw error;
+      throw unreadable(key, error);
     }
   }
 
   async #put(key: string, content: ObjectContent): Promise<void> {
     const segment = segmentOf(key);
     if (key.endsWith(LOG)) return await this.below.put(key, await this.#encode(segment, content));
-    const written = this.#written.get(segment);
+    // Indexes and a manifest that are built again keep the encoding of their segment.
+    const known = this.#encoded.get(segment);
+    const written = this.#written.get(segment) ?? (known && { ...known, cipher: known.cipher() });
     const { keyPairId } = this.#parts.format;
     const isSealed = key.startsWith(BACKUP) && keyPairId !== null;
     if (written === undefined && !isSealed) return await this.below.put(key, content);
@@ -194,7 +196,7 @@ export class EncodedStore extends StoreLayer {
         : await this.#sealed(written.cipher, bytes, content.parts);
       return await this.below.put(key, contentOf(sealed));
     }
-    const manifest = this.#encodedManifest(bytes, written);
+    const manifest = this.#encodedManifest(bytes, written, known);
     await this.below.put(key, contentOf(manifest));
     this.#written.delete(segment);
     this.#know(segment, plainManifest(manifest).encoding!);
@@ -211,7 +213,7 @@ export class EncodedStore extends StoreLayer {
       : { dataKey: randomBytes(KEY_BYTES), aad: randomBytes(KEY_BYTES) };
     const format = { isCompressed, cipher };
     const chunked = await ChunkedContent.of(content, { ...format, chunkBytes, randomBytes, loop });
-    this.#written.set(segment, { ...format, content: chunked });
+    this.#written.set(segment, { ...format, chunks: chunked.index });
     return chunked;
   }
 
@@ -231,10 +233,15 @@ export class EncodedStore extends StoreLayer {
     return concatenate(sealed);
   }
 
-  #encodedManifest(plain: Uint8Array, { isCompressed, cipher, content }: Written): Uint8Array {
+  #encodedManifest(
+    plain: Uint8Array,
+    { isCompressed, cipher, chunks }: Written,
+    known?: KnownSegment,
+  ): Uint8Array {
     const { keys, format: { keyPairId } } = this.#parts;
-    const encryption = cipher && { dataKey: keys.wrap(keyPairId!, cipher.dataKey), aad: cipher.aad };
-    return encodedManifest(plain, { chunks: content.index, isCompressed, encryption });
+    const encryption = known?.encryption ??
+      (cipher && { dataKey: keys.wrap(keyPairId!, cipher.dataKey), aad: cipher.aad });
+    return encodedManifest(plain, { chunks, isCompressed, encryption });
   }
 
   override async remove(key: string): Promise<void> {

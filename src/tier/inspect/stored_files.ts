@@ -42,7 +42,7 @@ export async function filesOfSegment(
 }
 
 /** Reads an object from its beginning to its end in large pieces. */
-class ObjectFile implements ReadableFile {
+export class ObjectFile implements ReadableFile {
   readonly size: number;
   readonly #store: ObjectStore;
   readonly #key: string;

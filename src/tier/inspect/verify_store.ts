@@ -9,10 +9,13 @@ import { sum } from "../../core/lists.ts";
 import { VerifyReport } from "../../log/inspect/finding.ts";
 import { verifySegment } from "../../log/inspect/verify_segment.ts";
 import { DiskError } from "../../platform/disk.ts";
+import { readHistories } from "../history/claim.ts";
 import { INDEXES, LOG, MANIFEST, offsetOfStart, topicIdOfFolder } from "../object_keys.ts";
 import { type ObjectStore, StoreError } from "../object_store.ts";
+import type { SegmentPart } from "../partition_objects.ts";
 import type { TieredSegment } from "../segment_manifest.ts";
-import { gapsIn, readStoredTopic, type StoredPartition } from "../stored_partition.ts";
+import { ANY_LINEAGE, gapsIn, segmentsInForce } from "../segments_in_force.ts";
+import { missingIn, readStoredTopic, type StoredPartition } from "../stored_partition.ts";
 import { filesOfSegment } from "./stored_files.ts";
 import { verifyBackup } from "./verify_backup.ts";
 
@@ -29,7 +32,8 @@ export async function planStore(store: ObjectStore): Promise<StoredPartition[] |
   const topics = folders.filter((name) => topicIdOfFolder(name) !== null);
   if (topics.length === 0 && !folders.includes("clusters")) return null;
   const partitions: StoredPartition[] = [];
-  for (const folder of topics) partitions.push(...await readStoredTopic(store, folder));
+  const history = await readHistories(store);
+  for (const folder of topics) partitions.push(...await readStoredTopic(store, folder, history));
   return partitions;
 }
 
@@ -50,8 +54,11 @@ async function verifyPartition(partition: StoredPartition, options: VerifyStoreO
   const folder = `${topic}-${topicId}/${index}`;
   report.counts.partitions++;
   for (const [key, reason] of faults) report.damage(key, reason);
-  // A manifest that cannot be used hides the records of its segment, and is reported already.
-  for (const { from, to } of faults.size > 0 ? [] : gapsIn(partition)) {
+  // Segments without their batches are reported by their names. So is a manifest that hides its segment's records.
+  const described = segmentsInForce(partition.withoutBatches.map((key) => segments.get(key)!), ANY_LINEAGE);
+  for (
+    const { from, to } of faults.size > 0 ? [] : missingIn(partition).flatMap((gap) => gapsIn(described, gap))
+  ) {
     report.damage(folder, `offsets ${from} to ${to - 1} are missing`);
   }
   noteOrphans(partition, report);
@@ -59,17 +66,22 @@ async function verifyPartition(partition: StoredPartition, options: VerifyStoreO
 }
 
 /** Objects that make no segment, as a broker leaves them that ends while it copies. */
-function noteOrphans({ objects, startOffset }: StoredPartition, report: VerifyReport): void {
-  const keys = new Set(objects.map(({ key }) => key));
-  for (const { key } of objects) {
-    const suffix = [LOG, INDEXES, MANIFEST].find((one) => key.endsWith(one));
-    const start = offsetOfStart(key);
-    if (suffix === undefined && start === null) report.note(key, "is no object of remote storage");
-    else if (suffix !== undefined && !keys.has(key.slice(0, -suffix.length) + MANIFEST)) {
-      report.note(key, "has no manifest: it is being copied, or the leader removes it within hours");
-    } else if (
-      start !== null && start < startOffset && objects.some((one) => (offsetOfStart(one.key) ?? 0) > start)
-    ) {
+function noteOrphans({ objects }: StoredPartition, report: VerifyReport): void {
+  for (const key of objects.others) report.note(key, "is no object of remote storage");
+  for (const key of objects.foreign) {
+    report.note(key, "was stored by a cluster that no longer writes here, and does not count");
+  }
+  for (const parts of objects.segments.values()) {
+    for (const { key } of parts[MANIFEST] === undefined ? Object.values(parts) : []) {
+      report.note(
+        key,
+        "has no manifest: it is being copied, or the leader repairs or removes it within hours",
+      );
+    }
+  }
+  const start = Math.max(...objects.starts.map((key) => offsetOfStart(key)!));
+  for (const key of objects.starts) {
+    if (offsetOfStart(key)! < start) {
       report.note(key, "says where the partition began earlier; the leader removes it");
     }
   }
@@ -85,8 +97,8 @@ async function verifyStored(
 ): Promise<void> {
   const { baseOffset, endOffset, epochs } = segment;
   // The manifest is stored last and removed first, so that the rest must be there.
-  const isThere = (suffix: string) => partition.objects.some((one) => one.key === key + suffix);
-  const absent = [LOG, INDEXES].filter((suffix) => !isThere(suffix));
+  const isThere = (suffix: SegmentPart) => partition.objects.segments.get(key)?.[suffix] !== undefined;
+  const absent = ([LOG, INDEXES] as const).filter((suffix) => !isThere(suffix));
   for (const suffix of absent) report.damage(key + suffix, "is missing, but there is a manifest");
   if (absent.length > 0) return;
   const findings: Parameters<VerifyReport["add"]>[0][] = [];

@@ -1,6 +1,7 @@
 /** Objects in a bucket of S3 or a compatible service. */
 
 import {
+  type ListOptions,
   type ObjectContent,
   type ObjectRange,
   type ObjectStore,
@@ -98,16 +99,18 @@ export class S3Store implements ObjectStore {
     throw new StoreError(`GET ${key}: the answer has ${body.length} bytes and is ${said}, wanted ${wanted}`);
   }
 
-  async list(prefix: string): Promise<StoredObject[]> {
+  async list(prefix: string, options: ListOptions = {}): Promise<StoredObject[]> {
     // The consoles of services make a folder as an empty object whose key ends with a slash.
-    return (await this.#listAll(prefix)).filter(({ key }) => !key.endsWith("/"));
+    return (await this.#listAll(prefix, options)).filter(({ key }) => !key.endsWith("/"));
   }
 
-  async #listAll(prefix: string): Promise<StoredObject[]> {
+  async #listAll(prefix: string, { after }: ListOptions = {}): Promise<StoredObject[]> {
     const found: StoredObject[] = [];
-    for await (const page of this.#pages({ "list-type": "2", prefix: this.#prefix + prefix })) {
+    const start = (after ?? "") > prefix ? { "start-after": this.#prefix + after } : {};
+    for await (const page of this.#pages({ "list-type": "2", prefix: this.#prefix + prefix, ...start })) {
       for (const xml of sectionsIn(page, "Contents")) found.push(this.#objectIn(xml));
     }
+    if (after !== undefined) return found;
     for (const { key, uploadId } of await this.#uploads?.list(this.#prefix + prefix) ?? []) {
       // An upload has stored nothing yet, so it has neither a size nor a time.
       found.push({ key: key.slice(this.#prefix.length) + UPLOAD + uploadId, sizeBytes: 0, storedMs: 0 });

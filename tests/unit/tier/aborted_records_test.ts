@@ -50,12 +50,12 @@ Deno.test("tier: what is read of a segment counts from where it is in force, wha
   fillLog(log, 6);
   const tier = tierOn(disk, log);
   await work(tier);
-  const [segment] = tier.segments;
+  const { segment } = tier.inForce[0]!;
   const loader = new StretchLoader({
     store: new FolderStore(disk, "/store"),
     partition,
     log: () => log,
-    inForce: () => Promise.resolve([{ segment: segment!, from: 10, to: 20 }]),
+    inForce: () => Promise.resolve([{ segment, from: 10, to: 20 }]),
   });
   const stretch = await loader.load(15, undefined);
   assert.deepEqual([stretch.from, stretch.to, stretch.holds(9)], [10, 20, false]);

@@ -13,6 +13,8 @@ function storeOn(disk: CrashDisk, folder = "/store", store = new FolderStore(dis
   return new MarkedStore({
     ...{ store, url: `file://${folder}`, clusterId: "one" },
     note: new StoreNote(disk, "/data"),
+    whyNotMark: () => null,
+    onNoted() {},
   });
 }
 
@@ -28,7 +30,7 @@ Deno.test("tier: a folder whose disk is not mounted is refused, before and after
   fillLog(log, 1);
   for (const one of [store, storeOn(disk)]) {
     const next = tierOn(disk, log, one);
-    await assert.rejects(work(next), /^StoreError: list orders-.*: file:\/\/\/store has no .*mount its disk/);
+    await assert.rejects(work(next), /^StoreError: read orders-.*: file:\/\/\/store has no .*mount its disk/);
     assert.equal(next.isLoaded, false);
   }
   await assert.rejects(tier.copyNext(), /store orders-.*: file:\/\/\/store has no/);

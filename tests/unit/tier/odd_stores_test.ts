@@ -8,7 +8,17 @@ import { type ObjectStore, StoreError } from "../../../src/tier/object_store.ts"
 import { StoreLayer } from "../../../src/tier/store_layer.ts";
 import { TIER_TIMES } from "../../../src/tier/tier_times.ts";
 import { CrashDisk } from "../../harness/crash_disk.ts";
-import { filesOn, fillLog, logOf, readStored, sweep, tierOn, time, work } from "../../harness/tier_world.ts";
+import {
+  filesOn,
+  fillLog,
+  logOf,
+  readStored,
+  removeSummary,
+  sweep,
+  tierOn,
+  time,
+  work,
+} from "../../harness/tier_world.ts";
 
 /** A folder that does some things in another way. */
 function oddStore(disk: CrashDisk, odd: (folder: FolderStore) => Partial<ObjectStore>): ObjectStore {
@@ -23,13 +33,14 @@ Deno.test("tier: a new leader does not take for gone what the store lists late",
   const log = await logOf(4);
   await work(tierOn(disk, log));
   log.raiseLogStartOffset(log.copiedTo);
+  await removeSummary(disk);
   let isLate = true;
   const store = oddStore(disk, (folder) => ({
     list: async (prefix) =>
-      (await folder.list(prefix)).filter(({ key }) => !isLate || !key.endsWith(MANIFEST)),
+      (await folder.list(prefix)).filter(({ key }) => !isLate || !key.includes("/00000000000000000000-")),
   }));
   const next = tierOn(disk, log, store);
-  await assert.rejects(work(next), /nothing from 0 to 30 is listed yet/);
+  await assert.rejects(work(next), /nothing from 0 to 10 is listed yet/);
   assert.equal(next.isLoaded, false);
   isLate = false;
   await work(next);
@@ -57,6 +68,7 @@ Deno.test("tier: half of a manifest is no reason to do without its segment, howe
   const log = await logOf(2);
   await work(tierOn(disk, log));
   log.raiseLogStartOffset(log.copiedTo);
+  await removeSummary(disk);
   let isDenied = true;
   let reads = 0;
   const store = oddStore(disk, (folder) => ({

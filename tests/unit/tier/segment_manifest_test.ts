@@ -16,6 +16,8 @@ const segment: TieredSegment = {
   maxTimestampMs: 1000000000,
   brokerId: 2 as NodeId,
   copiedMs: 2000000000,
+  hasAborted: true,
+  isEncoded: false,
   epochs: [{ epoch: 0, startOffset: 100 }, { epoch: 1, startOffset: 200 }, { epoch: 2, startOffset: 300 }],
   indexes: {
     offset: range(0),

@@ -16,6 +16,8 @@ function segment(
     id: `${baseOffset}-${endOffset}` as Uuid,
     ...{ baseOffset, endOffset, sizeBytes: endOffset - baseOffset, maxTimestampMs: 0, copiedMs: 0 },
     brokerId: 1 as NodeId,
+    hasAborted: false,
+    isEncoded: false,
     epochs: Object.entries(epochs).map(([epoch, startOffset]) => ({ epoch: Number(epoch), startOffset })),
     indexes: { offset: null, timestamp: null, producerSnapshot: null, leaderEpoch: null, transaction: null },
   };

@@ -13,6 +13,7 @@ import { contentOf } from "../../../../src/tier/object_store.ts";
 import { StoreNote } from "../../../../src/tier/store_note.ts";
 import { CrashDisk } from "../../../harness/crash_disk.ts";
 import { manualPlatform, ManualTime } from "../../../harness/log_world.ts";
+import { soleWriter } from "../../../harness/store_rights.ts";
 
 const HOUR_MS = 3_600_000;
 const [known, deleted] = ["lZ6vvmajTWKDBUTV6SQAtQ", "adh9f8BMS4anaUnD8KWfWg"] as Uuid[];
@@ -26,6 +27,8 @@ async function world({ isShared }: { readonly isShared: boolean }) {
     url: "file:///store",
     clusterId: "one",
     note: new StoreNote(disk, "/"),
+    whyNotMark: () => null,
+    onNoted() {},
   });
   // Kafka's clusters may share a bucket, and leave no mark.
   if (!isShared) await store.list("any/");
@@ -39,6 +42,7 @@ async function world({ isShared }: { readonly isShared: boolean }) {
     logger: silentLogger,
     platform: manualPlatform(disk, time),
     store,
+    rights: soleWriter(),
     replicas: {} as ReplicaManager,
     metadata: {
       image: { clusterId: "one", brokers },

@@ -1,0 +1,144 @@
+/** The store as a broker of its cluster uses it: with the cluster's mark, and only while its history may write. */
+
+import { isAlive } from "../../metadata/image.ts";
+import { type StoreUse, storeUseOf } from "../../metadata/store_use.ts";
+import { DiskError } from "../../platform/disk.ts";
+import type { Timer } from "../../platform/platform.ts";
+import { within } from "../../platform/within.ts";
+import { MAX_RENEWAL_MS } from "../../tier/history/claim.ts";
+import { History } from "../../tier/history/history.ts";
+import { WriterStore } from "../../tier/history/writer_store.ts";
+import { MarkedStore } from "../../tier/marked_store.ts";
+import { type ObjectStore, StoreError } from "../../tier/object_store.ts";
+import type { StoreNote } from "../../tier/store_note.ts";
+import { TIER_TIMES, type TierTimes } from "../../tier/tier_times.ts";
+import type { BrokerParts } from "./tiering.ts";
+
+export interface ClusterStoreParts extends BrokerParts {
+  readonly store: ObjectStore;
+  readonly url: string;
+  readonly note: StoreNote;
+  readonly times?: TierTimes | undefined;
+}
+
+const MIN_RENEWAL_MS = 1_000;
+/** The interval of checks whether the broker has joined its cluster. */
+const START_MS = 50;
+/** A broker that stops waits this long for the store. */
+const RELEASE_TIMEOUT_MS = 1_000;
+
+export class ClusterStore {
+  readonly store: WriterStore;
+  readonly #parts: ClusterStoreParts;
+  readonly #marked: MarkedStore;
+  readonly #beganMs: number;
+  #known: { readonly use: StoreUse; readonly history: History } | null = null;
+  /** The last logged problem. */
+  #reason: string | null = null;
+  #timer: Timer;
+  #isStopped = false;
+
+  constructor(parts: ClusterStoreParts) {
+    this.#parts = parts;
+    const { platform, logger, config, metadata: { image: { clusterId } }, replicas } = parts;
+    this.#beganMs = platform.clock.monotonicMs();
+    this.#marked = new MarkedStore({
+      ...{ store: parts.store, url: parts.url, note: parts.note, clusterId },
+      whyNotMark: () => this.#whyNotMark(),
+      onNoted: parts.tellController,
+    });
+    this.store = new WriterStore({
+      ...{ store: this.#marked, clusterId, platform, logger },
+      history: () => this.#history,
+      isInTouch: () => this.isInTouch,
+      renewalMs: () => this.#renewalMs,
+      isHeld: (takeoverMs) =>
+        takeoverMs > replicas.retentionClock.limitMs(config.get("remote.storage.takeover.hold.ms")),
+    });
+    this.#timer = this.#checkAfter(START_MS);
+  }
+
+  /** The term of a controller is in the metadata before the record that unfences a broker. */
+  get isInTouch(): boolean {
+    const { isInTouch, metadata, nodeId } = this.#parts;
+    return isInTouch() && isAlive(metadata.image, nodeId);
+  }
+
+  /** For heartbeats: the terms that this node knows and the metadata lack; null until it has found the mark. */
+  get reportedTerms(): string[] | null {
+    const { note } = this.#parts;
+    const history = this.#history;
+    return note.url === null ? null : note.terms.filter((term) => !history.has(term));
+  }
+
+  stop(): void {
+    this.#isStopped = true;
+    this.#timer.cancel();
+  }
+
+  /** Releases the claim, if this is the last broker. To be called before the broker leaves its cluster. */
+  async release(): Promise<void> {
+    const { metadata: { image }, nodeId, platform, logger } = this.#parts;
+    if ([...image.brokers.keys()].some((id) => id !== nodeId && isAlive(image, id))) return;
+    const released = this.store.release().then(() => "", (error) => {
+      if (!(error instanceof StoreError)) throw error;
+      return error.message;
+    });
+    const reason = await within(platform.timers, RELEASE_TIMEOUT_MS, released) ?? "timeout";
+    if (reason !== "") {
+      logger.info("could not release remote storage; its next writer waits longer", { reason });
+    }
+  }
+
+  get #history(): History {
+    const use = storeUseOf(this.#parts.metadata.image);
+    if (this.#known?.use !== use) this.#known = { use, history: new History(use.terms) };
+    return this.#known.history;
+  }
+
+  get #renewalMs(): number {
+    const intervalMs = this.#parts.config.get("remote.log.manager.task.interval.ms");
+    return Math.min(Math.max(intervalMs, MIN_RENEWAL_MS), MAX_RENEWAL_MS);
+  }
+
+  /** Nodes that start together must not each mark a folder of their own, so the lowest id goes first. */
+  #whyNotMark(): string | null {
+    const { metadata: { image }, nodeId, platform, times = TIER_TIMES } = this.#parts;
+    if (!this.isInTouch) return "this node has not joined its cluster yet";
+    const user = storeUseOf(image).brokers.find((id) =>
+      id !== nodeId && image.brokers.has(id as typeof nodeId)
+    );
+    if (user !== undefined) {
+      return `it is not the storage of node ${user}; mount its disk, or set remote.storage.url as on that node`;
+    }
+    const first = [...image.brokers.keys()].find((id) => isAlive(image, id));
+    const isLate = platform.clock.monotonicMs() - this.#beganMs >= times.listingMs;
+    return first === nodeId || isLate ? null : `node ${first} has not stored it yet`;
+  }
+
+  #checkAfter(delayMs: number): Timer {
+    return this.#parts.platform.timers.after(delayMs, () => {
+      const isStarting = !this.isInTouch;
+      void (isStarting ? Promise.resolve() : this.#check()).finally(() => {
+        if (!this.#isStopped) this.#timer = this.#checkAfter(isStarting ? START_MS : this.#renewalMs);
+      });
+    });
+  }
+
+  async #check(): Promise<void> {
+    const { note, logger } = this.#parts;
+    try {
+      await note.writeTerms(this.#history.terms);
+      await this.store.check();
+      await this.store.confirm();
+      if (this.#reason !== null) logger.info("this node writes to remote storage again");
+      this.#reason = null;
+    } catch (error) {
+      if (!(error instanceof StoreError || error instanceof DiskError)) throw error;
+      if (error.message !== this.#reason && !this.#isStopped) {
+        logger.warn("this node cannot write to remote storage", { reason: error.message });
+      }
+      this.#reason = error.message;
+    }
+  }
+}

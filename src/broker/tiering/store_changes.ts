@@ -1,0 +1,97 @@
+/**
+ * Tells read-only nodes which partitions have changed in the store, so that they need not list each of them. Each
+ * broker keeps the object `clusters/CLUSTERID.changes/NODE`, with a version for each partition that it leads.
+ */
+
+import { DecodeError } from "../../core/errors.ts";
+import type { Uuid } from "../../core/ids.ts";
+import { addTo } from "../../core/lists.ts";
+import { decodeCheckpoint, encodeCheckpoint } from "../../log/checkpoint_file.ts";
+import type { Timer } from "../../platform/platform.ts";
+import { CLUSTERS } from "../../tier/marked_store.ts";
+import { contentOf, getIfPresent, type ObjectStore, StoreError } from "../../tier/object_store.ts";
+import type { TieringParts } from "./tiering.ts";
+
+/** The object is stored at most this many times in a `remote.log.manager.task.interval.ms`. */
+const WRITES_PER_INTERVAL = 6;
+
+function folderOf(clusterId: string): string {
+  return `${CLUSTERS}${clusterId}.changes/`;
+}
+
+export class ChangesWriter {
+  readonly #parts: TieringParts;
+  #stored = "";
+  /** The last logged problem. */
+  #reason: string | null = null;
+  #timer: Timer | null = null;
+  #isDue = false;
+  #isStopped = false;
+
+  constructor(parts: TieringParts) {
+    this.#parts = parts;
+  }
+
+  /** A partition may have changed. */
+  onWorked(): void {
+    const { platform, config } = this.#parts;
+    this.#isDue = true;
+    if (this.#timer !== null || this.#isStopped) return;
+    const delayMs = config.get("remote.log.manager.task.interval.ms") / WRITES_PER_INTERVAL;
+    this.#timer = platform.timers.after(Math.ceil(delayMs), () => {
+      this.#isDue = false;
+      void this.#write().finally(() => {
+        this.#timer = null;
+        if (this.#isDue) this.onWorked();
+      });
+    });
+  }
+
+  stop(): void {
+    this.#isStopped = true;
+    this.#timer?.cancel();
+  }
+
+  async #write(): Promise<void> {
+    const { replicas, store, metadata, nodeId, logger } = this.#parts;
+    const lines = [...replicas.partitions()]
+      .flatMap(({ tier, topicId, index }) =>
+        tier?.isLoaded === true ? `${topicId} ${index} ${tier.version}` : []
+      );
+    if (lines.join() === this.#stored) return;
+    try {
+      await store.put(folderOf(metadata.image.clusterId) + nodeId, contentOf(encodeCheckpoint(lines)));
+      this.#stored = lines.join();
+      this.#reason = null;
+    } catch (error) {
+      if (!(error instanceof StoreError)) throw error;
+      const reason = error.message;
+      if (reason !== this.#reason) {
+        logger.warn("could not store the list of changes for read-only nodes", { reason });
+      }
+      this.#reason = reason;
+    }
+  }
+}
+
+/** The versions of a partition that all brokers have stored, as one text. */
+export type VersionOf = (topicId: Uuid, index: number) => string;
+
+/** Throws StoreError. */
+export async function readChanges(store: ObjectStore, clusterId: string): Promise<VersionOf> {
+  const folder = folderOf(clusterId);
+  const keys = (await store.list(folder, { after: folder })).map(({ key }) => key).filter((key) =>
+    /\/\d+$/.test(key)
+  );
+  const versions = new Map<string, string[]>();
+  for (const key of keys.sort()) {
+    try {
+      const entries = decodeCheckpoint(await getIfPresent(store, key) ?? new Uint8Array(0), 3);
+      for (const [topicId, index, version] of entries) addTo(versions, `${topicId} ${index}`, version!);
+    } catch (error) {
+      if (!(error instanceof DecodeError)) throw error;
+      throw new StoreError(`read ${key}: ${error.message}; remove the object if it stays damaged`);
+    }
+  }
+  return (topicId, index) => versions.get(`${topicId} ${index}`)?.join() ?? "";
+}

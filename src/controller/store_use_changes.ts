@@ -1,0 +1,54 @@
+/** Updates the metadata about remote storage from the heartbeats of brokers. */
+
+import { isForgotten, isTerm, MAX_TERMS, withNewTerm } from "../core/store_terms.ts";
+import type { MetadataImage } from "../metadata/image.ts";
+import type { MetadataRecordDraft } from "../metadata/record_codec.ts";
+import { storeUseOf, storeUseRecords } from "../metadata/store_use.ts";
+import type { BrokerHeartbeatRequest } from "../protocol/messages/63_broker_heartbeat.ts";
+import type { ControllerContext } from "./context.ts";
+
+type Report = Pick<BrokerHeartbeatRequest, "brokerId" | "storeTerms">;
+
+/** Whether a heartbeat changes these metadata. It never does in a cluster without a store. */
+export function changesStoreUse(
+  controller: ControllerContext,
+  image: MetadataImage,
+  report: Report,
+): boolean {
+  const { isUserChanged, isTermDue } = compare(controller, image, report);
+  return isUserChanged || isTermDue;
+}
+
+/**
+ * The records for a heartbeat. The first heartbeat that a controller gets begins its term, so a broker is unfenced
+ * only in a term that no copy of the cluster has.
+ */
+export function storeUseChanges(
+  controller: ControllerContext,
+  image: MetadataImage,
+  report: Report,
+): MetadataRecordDraft[] {
+  const { use: { terms, brokers }, lost, isUserChanged, isTermDue } = compare(controller, image, report);
+  const others = brokers.filter((id) => id !== report.brokerId);
+  return storeUseRecords({
+    ...(isUserChanged && { brokers: report.storeTerms === null ? others : [...others, report.brokerId] }),
+    ...(isTermDue && {
+      terms: withNewTerm([...terms, ...lost], (length) => controller.platform.random.bytes(length)),
+      controllerEpoch: controller.quorum.leadership.leaderEpoch,
+    }),
+  });
+}
+
+function compare({ quorum }: ControllerContext, image: MetadataImage, { brokerId, storeTerms }: Report) {
+  const use = storeUseOf(image);
+  const { terms } = use;
+  // The metadata lose terms with most of their controllers. The logs of the brokers still depend on those terms.
+  const lost = [...new Set(storeTerms?.slice(0, MAX_TERMS))]
+    .filter((term) => isTerm(term) && !terms.includes(term) && !isForgotten(term, terms));
+  const hasStore = storeTerms !== null || terms.length > 0;
+  return {
+    ...{ use, lost },
+    isUserChanged: use.brokers.includes(brokerId) !== (storeTerms !== null),
+    isTermDue: lost.length > 0 || hasStore && use.controllerEpoch !== quorum.leadership.leaderEpoch,
+  };
+}

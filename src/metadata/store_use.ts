@@ -1,0 +1,51 @@
+/**
+ * The metadata about a cluster's remote storage. They are configs of a broker that cannot exist: Kafka keeps and
+ * ignores those, and no request can change them.
+ */
+
+import { brokerConfigs, ConfigResourceType, type MetadataImage } from "./image.ts";
+import type { MetadataRecordDraft } from "./record_codec.ts";
+
+const RESOURCE = -1;
+
+export interface StoreUse {
+  /** The cluster's history, oldest term first; see `store_terms.ts`. */
+  readonly terms: readonly string[];
+  /** The leader epoch of the controller that began the last term; -1 for none. */
+  readonly controllerEpoch: number;
+  /** The brokers that have found the cluster's mark in their store. */
+  readonly brokers: readonly number[];
+}
+
+const NAMES = {
+  terms: "remote.storage.terms",
+  controllerEpoch: "remote.storage.controller.epoch",
+  brokers: "remote.storage.brokers",
+} as const;
+
+const parsed = new WeakMap<ReadonlyMap<string, string>, StoreUse>();
+
+/** The same object until the values change. */
+export function storeUseOf(image: MetadataImage): StoreUse {
+  const configs = brokerConfigs(image, RESOURCE);
+  let use = parsed.get(configs);
+  if (use === undefined) {
+    const list = (name: string) => configs.get(name)?.split(",").filter((one) => one !== "") ?? [];
+    use = {
+      terms: list(NAMES.terms),
+      controllerEpoch: Number(configs.get(NAMES.controllerEpoch) ?? -1),
+      brokers: list(NAMES.brokers).map(Number),
+    };
+    parsed.set(configs, use);
+  }
+  return use;
+}
+
+/** The records that set the given values. */
+export function storeUseRecords(use: Partial<StoreUse>): MetadataRecordDraft[] {
+  const resource = { resourceType: ConfigResourceType.BROKER, resourceName: String(RESOURCE) };
+  return Object.entries(use).map(([field, value]) => ({
+    type: "ConfigRecord",
+    data: { ...resource, name: NAMES[field as keyof StoreUse], value: String(value) },
+  }));
+}

@@ -1,0 +1,62 @@
+/** The parts of a node that use remote storage. Only a node that has it loads this file. */
+
+import { ClusterStore } from "../broker/tiering/cluster_store.ts";
+import { StoreFollower } from "../broker/tiering/follow_store.ts";
+import { type BrokerParts, Tiering } from "../broker/tiering/tiering.ts";
+import type { ObjectStore } from "../tier/object_store.ts";
+import { ReadOnlyStore } from "../tier/read_only_store.ts";
+import type { StoreNote } from "../tier/store_note.ts";
+import type { TierTimes } from "../tier/tier_times.ts";
+import { StoreBackup, type StoreBackupParts } from "./backup/store_backup.ts";
+
+export interface RemoteStorageParts {
+  readonly store: ObjectStore;
+  readonly url: string;
+  readonly note: StoreNote;
+  readonly times?: TierTimes | undefined;
+}
+
+export class RemoteStorage {
+  readonly #parts: RemoteStorageParts;
+  /** Null where this node only reads. */
+  #cluster: ClusterStore | null = null;
+  #backup: StoreBackup | null = null;
+
+  constructor(parts: RemoteStorageParts) {
+    this.#parts = parts;
+  }
+
+  /** The terms for the broker's heartbeats. */
+  get reportedTerms(): string[] | null {
+    return this.#cluster?.reportedTerms ?? null;
+  }
+
+  /** Makes the part that moves the broker's segments. The broker stops it. */
+  tieringFor(broker: BrokerParts): Tiering {
+    const { times } = this.#parts;
+    if (broker.config.get("remote.storage.read.only")) {
+      const store = new ReadOnlyStore(this.#parts.store);
+      return new Tiering({ ...broker, times, store, rights: new StoreFollower({ ...broker, store }) });
+    }
+    const cluster = this.#cluster = new ClusterStore({ ...broker, ...this.#parts });
+    const { store } = cluster;
+    return new Tiering({ ...broker, times, store, rights: store, isInTouch: () => cluster.isInTouch });
+  }
+
+  /** Backs up metadata and group offsets from now on. */
+  startBackup(parts: Omit<StoreBackupParts, "store" | "rights">): void {
+    const store = this.#cluster?.store;
+    if (store !== undefined) this.#backup = new StoreBackup({ ...parts, store, rights: store });
+  }
+
+  /** Stops, and leaves the store to its next writer. To be called before the broker leaves its cluster. */
+  async leave(): Promise<void> {
+    this.stop();
+    await this.#cluster?.release();
+  }
+
+  stop(): void {
+    this.#backup?.stop();
+    this.#cluster?.stop();
+  }
+}

@@ -1,0 +1,91 @@
+/** The object `clusters/CLUSTERID.writer`, which says which history of a cluster writes to the store. */
+
+import { encodeUtf8 } from "../../core/bytes.ts";
+import { DecodeError } from "../../core/errors.ts";
+import { isTerm, MAX_TERMS } from "../../core/store_terms.ts";
+import { ManifestFields } from "../manifest_fields.ts";
+import { CLUSTERS, clustersIn } from "../marked_store.ts";
+import { getIfPresent, type ObjectStore, StoreError } from "../object_store.ts";
+import { History } from "./history.ts";
+
+/** The longest interval between two renewals. */
+export const MAX_RENEWAL_MS = 10_000;
+
+/**
+ * A tentative writer stores, and removes nothing: the former writer may still be alive. A claim is released when the
+ * last broker has stopped.
+ */
+const STATES = ["tentative", "firm", "released"] as const;
+
+export interface Claim {
+  /** Oldest first. */
+  readonly terms: readonly string[];
+  readonly state: (typeof STATES)[number];
+  /** Changes with each renewal. */
+  readonly renewal: string;
+  readonly renewalMs: number;
+  /** When and in which term this history took the store over from another one; null when it never did. */
+  readonly takeover: { readonly wallMs: number; readonly term: string } | null;
+}
+
+export function claimKey(clusterId: string): string {
+  return `${CLUSTERS}${clusterId}.writer`;
+}
+
+export function encodeClaim(claim: Claim): Uint8Array {
+  return encodeUtf8(JSON.stringify({ version: 1, ...claim }));
+}
+
+/** Null when there is none. Throws StoreError, and DecodeError for a damaged one. */
+export async function readClaim(store: ObjectStore, clusterId: string): Promise<Claim | null> {
+  try {
+    const bytes = await getIfPresent(store, claimKey(clusterId));
+    return bytes && decodeClaim(bytes);
+  } catch (error) {
+    if (!(error instanceof DecodeError)) throw error;
+    throw new DecodeError(`${claimKey(clusterId)} is damaged: ${error.message}`);
+  }
+}
+
+/** The history that writes to a store, for readers without metadata. Throws StoreError. */
+export async function readHistory(store: ObjectStore, clusterId: string): Promise<History> {
+  try {
+    const claim = await readClaim(store, clusterId);
+    return claim === null ? History.ANY : new History(claim.terms);
+  } catch (error) {
+    if (!(error instanceof DecodeError)) throw error;
+    throw new StoreError(`${error.message}; a running cluster stores it again, otherwise remove it`);
+  }
+}
+
+/** The histories of all clusters that share a store, as one. Throws StoreError. */
+export async function readHistories(store: ObjectStore): Promise<History> {
+  const marks = await clustersIn(store);
+  const histories = await Promise.all(marks.map((clusterId) => readHistory(store, clusterId)));
+  const terms = histories.flatMap(({ terms }) => terms).sort();
+  return terms.length === 0 ? History.ANY : new History(terms);
+}
+
+function decodeClaim(bytes: Uint8Array): Claim {
+  const fields = ManifestFields.parse(bytes);
+  const terms = fields.value("terms");
+  const state = STATES.find((one) => one === fields.value("state"));
+  if (
+    fields.value("version") !== 1 || state === undefined || !Array.isArray(terms) || terms.length > MAX_TERMS
+  ) {
+    throw new DecodeError(`expected version 1, a state and at most ${MAX_TERMS} terms`);
+  }
+  const takeover = fields.value("takeover") === null ? null : fields.fields("takeover");
+  return {
+    terms: terms.map(termIn),
+    state,
+    renewal: String(fields.value("renewal")),
+    renewalMs: Math.min(fields.number("renewalMs"), MAX_RENEWAL_MS),
+    takeover: takeover && { wallMs: takeover.number("wallMs"), term: termIn(takeover.value("term")) },
+  };
+}
+
+function termIn(value: unknown): string {
+  if (typeof value === "string" && isTerm(value)) return value;
+  throw new DecodeError(`invalid term "${String(value).slice(0, 40)}"`);
+}

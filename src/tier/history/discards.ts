@@ -1,0 +1,63 @@
+/**
+ * A leader's decision that stored objects are not part of its partition: after an unclean election, or after a restore
+ * within a term. It is stored beside them, so that readers without the leader's log follow it too.
+ */
+
+import { DecodeError } from "../../core/errors.ts";
+import { checkpointNumber, decodeCheckpoint, encodeCheckpoint } from "../../log/checkpoint_file.ts";
+import { offsetOfStart, stemOf } from "../object_keys.ts";
+import { getIfPresent, type ObjectStore, type StoredObject, StoreError } from "../object_store.ts";
+import type { SegmentEntry } from "../segment_manifest.ts";
+import { startOf } from "../segments_in_force.ts";
+
+/** By the stem of an object's name: the offset from which a segment does not count, and 0 for a start marker. */
+export type Discards = ReadonlyMap<string, number>;
+
+/** Enough for a million segments. */
+const MAX_BYTES = 64 * 1024 * 1024;
+
+export function encodeDiscards(discards: Discards): Uint8Array {
+  return encodeCheckpoint([...discards].map(([stem, offset]) => `${stem} ${offset}`));
+}
+
+/** Empty when the object is removed meanwhile. Throws StoreError, also for a damaged one. */
+export async function readDiscards(store: ObjectStore, { key, sizeBytes }: StoredObject): Promise<Discards> {
+  try {
+    if (sizeBytes === 0 || sizeBytes > MAX_BYTES) throw new DecodeError(`it has ${sizeBytes} bytes`);
+    const bytes = await getIfPresent(store, key, { position: 0, byteLength: sizeBytes });
+    const entries = bytes === null ? [] : decodeCheckpoint(bytes, 2);
+    return new Map(entries.map(([stem, offset]) => [stem!, checkpointNumber(offset)]));
+  } catch (error) {
+    if (!(error instanceof DecodeError)) throw error;
+    throw new StoreError(`read ${key}: the object is damaged: ${error.message}`);
+  }
+}
+
+export function mergeDiscards(all: Iterable<Discards>): Discards {
+  const merged = new Map<string, number>();
+  for (const discards of all) {
+    for (const [stem, offset] of discards) merged.set(stem, Math.min(offset, merged.get(stem) ?? offset));
+  }
+  return merged;
+}
+
+/** The segments, by key, without their discarded records. Segments without other records are left out. */
+export function withoutDiscarded<S extends SegmentEntry>(
+  segments: ReadonlyMap<string, S>,
+  discards: Discards,
+): S[] {
+  if (discards.size === 0) return [...segments.values()];
+  return [...segments].flatMap(([key, segment]) => {
+    const endOffset = discards.get(stemOf(key)) ?? Infinity;
+    if (endOffset >= segment.endOffset) return [segment];
+    if (endOffset <= startOf(segment)) return [];
+    return [{ ...segment, endOffset, epochs: segment.epochs.filter((one) => one.startOffset < endOffset) }];
+  });
+}
+
+/** Where a partition begins by the keys of its start markers. */
+export function startOfMarkers(keys: Iterable<string>, discards: Discards): number {
+  let start = 0;
+  for (const key of keys) if (!discards.has(stemOf(key))) start = Math.max(start, offsetOfStart(key) ?? 0);
+  return start;
+}

@@ -1,0 +1,70 @@
+/**
+ * The history that an object belongs to. The id in its name has the term in which it was stored, so a listing shows
+ * which objects another copy of the cluster has stored.
+ *
+ * Such an id is a UUID of version 8: the term (6 bytes), a mark (2), the CRC of a segment's last batch (4), and 4 random
+ * bytes. Kafka and earlier releases draw ids of version 4. Their objects belong to every history.
+ */
+
+import { toHex } from "../../core/hex.ts";
+import type { Uuid } from "../../core/ids.ts";
+import { isForgotten, NO_TERM } from "../../core/store_terms.ts";
+import { uuidFromBytes, writeUuid } from "../../core/uuid.ts";
+import type { Random } from "../../platform/platform.ts";
+import { BACKUP } from "../backup/backup_keys.ts";
+import { idOfKey } from "../object_keys.ts";
+
+const MARK = "855c";
+
+/** The fields of an id. */
+export interface IdFields {
+  readonly term: string;
+  /** Of the last batch; 0 in objects that are no segments. */
+  readonly lastCrc: number;
+}
+
+export function newObjectId({ term, lastCrc }: IdFields, random: Pick<Random, "bytes">): Uuid {
+  const hex = term + MARK + (lastCrc >>> 0).toString(16).padStart(8, "0") + toHex(random.bytes(4));
+  return uuidFromBytes(Uint8Array.from(hex.match(/../g)!, (pair) => parseInt(pair, 16)));
+}
+
+const scratch = new Uint8Array(16);
+
+/** Null for an id that is only random. */
+export function fieldsOfId(id: Uuid): IdFields | null {
+  writeUuid(id, scratch);
+  if (toHex(scratch.subarray(6, 8)) !== MARK) return null;
+  return { term: toHex(scratch.subarray(0, 6)), lastCrc: new DataView(scratch.buffer).getUint32(8) };
+}
+
+/** The term in which an object was stored; {@link NO_TERM} when its key has none. Names of backups begin with it. */
+export function termOfKey(key: string): string {
+  if (key.startsWith(BACKUP)) return /\/([0-9a-f]{12})_[^/]*$/.exec(key)?.[1] ?? NO_TERM;
+  const id = idOfKey(key);
+  return (id === null ? null : fieldsOfId(id))?.term ?? NO_TERM;
+}
+
+export class History {
+  /** For readers of a store that names no history: all objects count. */
+  static readonly ANY: History = new History([]);
+  readonly terms: readonly string[];
+  readonly #terms: ReadonlySet<string>;
+
+  constructor(terms: readonly string[]) {
+    this.terms = terms;
+    this.#terms = new Set(terms);
+  }
+
+  get current(): string {
+    return this.terms.at(-1) ?? NO_TERM;
+  }
+
+  has(term: string): boolean {
+    return this === History.ANY || term === NO_TERM || this.#terms.has(term) || isForgotten(term, this.terms);
+  }
+
+  /** Whether an object belongs to this history. */
+  owns(key: string): boolean {
+    return this.has(termOfKey(key));
+  }
+}

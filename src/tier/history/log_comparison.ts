@@ -1,0 +1,121 @@
+/**
+ * Compares stored segments with a log. Within one term, leader epochs identify records. A restored cluster uses the
+ * same epochs again for other records, so segments of earlier terms are also compared by the CRC of a batch.
+ */
+
+import { messageOf } from "../../core/errors.ts";
+import { NO_TERM } from "../../core/store_terms.ts";
+import type { PartitionLog } from "../../log/partition_log.ts";
+import { readSlice } from "../../log/read/read_slice.ts";
+import { BatchCursor } from "../../records/batch.ts";
+import type { TieredPartition } from "../object_keys.ts";
+import { type ObjectStore, StoreError } from "../object_store.ts";
+import type { SegmentEntry } from "../segment_manifest.ts";
+import { lastEpoch, startOf } from "../segments_in_force.ts";
+import { StretchLoader } from "../stretch_loader.ts";
+import { fieldsOfId } from "./history.ts";
+
+export interface Comparison {
+  readonly store: ObjectStore;
+  readonly partition: TieredPartition;
+  readonly log: PartitionLog;
+}
+
+/** A segment whose records from `offset` on are not those of the log. */
+export interface Divergence {
+  readonly segment: SegmentEntry;
+  readonly offset: number;
+}
+
+/**
+ * The segments that have other records than a leader's log, or records behind its end. `isCut` tells whether a segment
+ * ends before its last batch. Throws StoreError.
+ */
+export async function divergingSegments(
+  segments: readonly SegmentEntry[],
+  comparison: Comparison,
+  { currentTerm, isCut }: {
+    readonly currentTerm: string;
+    readonly isCut: (segment: SegmentEntry) => boolean;
+  },
+): Promise<Divergence[]> {
+  const { log } = comparison;
+  const found: Divergence[] = [];
+  /** One term has one sequence of records: below a matching batch, all its segments match. */
+  const matching = new Set([currentTerm]);
+  const overlapping = segments.filter(({ endOffset }) => endOffset > log.logStartOffset);
+  for (const segment of overlapping.sort((a, b) => b.endOffset - a.endOffset)) {
+    const fields = fieldsOfId(segment.id);
+    const term = fields?.term ?? NO_TERM;
+    // A later leader has stored it, and this one does not know yet that it is deposed.
+    if (term === currentTerm && lastEpoch(segment) > log.epochs.latestEpoch) continue;
+    const from = Math.max(startOf(segment), log.logStartOffset);
+    let offset = endOfSameEpochs(segment, log, from);
+    if (offset > from && !matching.has(term)) {
+      const lastCrc = offset === segment.endOffset && !isCut(segment) ? fields?.lastCrc : undefined;
+      const isSame = await hasSameBatch(comparison, segment, { offset: offset - 1, crc: lastCrc });
+      if (isSame === true) matching.add(term);
+      if (isSame === false) offset = from;
+    }
+    if (offset < segment.endOffset) found.push({ segment, offset });
+  }
+  return found;
+}
+
+/** The first offset from `from` on that has another leader epoch in the log, or is in only one of the two. */
+function endOfSameEpochs(segment: SegmentEntry, log: PartitionLog, from: number): number {
+  const end = Math.max(from, Math.min(segment.endOffset, log.logEndOffset));
+  const changes = [...segment.epochs, ...log.epochs.entries].map(({ startOffset }) => startOffset);
+  const differs = (offset: number) => {
+    const epoch = log.epochs.epochAt(offset);
+    return epoch >= 0 && epoch !== segment.epochs.findLast(({ startOffset }) => startOffset <= offset)?.epoch;
+  };
+  return Math.min(
+    end,
+    ...[from, ...changes].filter((offset) => offset >= from && offset < end && differs(offset)),
+  );
+}
+
+/**
+ * Whether a segment and the log have the same batch at an offset; null when one of them has no batch there. `crc` is
+ * that of the stored batch, if it is known. Throws StoreError.
+ */
+export async function hasSameBatch(
+  { store, partition, log }: Comparison,
+  segment: SegmentEntry,
+  { offset, crc }: { readonly offset: number; readonly crc?: number | undefined },
+): Promise<boolean | null> {
+  const localCrc = crcAt(await readLocal(log, offset), offset);
+  if (localCrc === null) return null;
+  if (crc !== undefined) return localCrc === crc;
+  const inForce = [{
+    segment: { ...segment, hasAborted: false },
+    from: segment.baseOffset,
+    to: segment.endOffset,
+  }];
+  const loader = new StretchLoader({
+    store,
+    partition,
+    log: () => log,
+    inForce: () => Promise.resolve(inForce),
+  });
+  const storedCrc = crcAt((await loader.load(offset, undefined, 1)).bytes, offset);
+  return storedCrc === null ? null : storedCrc === localCrc;
+}
+
+/** Some batches of a log, from the one that holds `offset` on. Throws StoreError, so that the task is tried again. */
+export function readLocal(log: PartitionLog, offset: number): Promise<Uint8Array> {
+  return readSlice(log, offset, log.logEndOffset).catch((error) => {
+    throw new StoreError(messageOf(error));
+  });
+}
+
+function crcAt(bytes: Uint8Array, offset: number): number | null {
+  const cursor = new BatchCursor(bytes);
+  while (cursor.next()) {
+    if (cursor.lastOffset >= offset) {
+      return cursor.baseOffset <= offset ? cursor.crc >>> 0 : null;
+    }
+  }
+  return null;
+}

@@ -1,0 +1,61 @@
+/** A new leader makes its log and its store agree, before it copies or gives up anything. */
+
+import type { Logger } from "../../core/logger.ts";
+import { stemOf } from "../object_keys.ts";
+import { StoreError } from "../object_store.ts";
+import type { SegmentEntry } from "../segment_manifest.ts";
+import { ANY_LINEAGE, segmentsInForce } from "../segments_in_force.ts";
+import type { StoredSegments } from "../stored_segments.ts";
+import { type Comparison, divergingSegments } from "./log_comparison.ts";
+import type { StoreRights } from "./store_rights.ts";
+
+export interface Reconciliation extends Comparison {
+  readonly stored: StoredSegments;
+  readonly rights: StoreRights;
+  readonly logger: Logger;
+  readonly isLeader: () => boolean;
+}
+
+/** Records which stored segments have other records than the log. Throws StoreError. */
+export async function discardDiverging(parts: Reconciliation): Promise<void> {
+  const { stored, rights, log, logger } = parts;
+  const isCut = (segment: SegmentEntry) => stored.get(stored.keyOf(segment)) !== segment;
+  const diverging = await divergingSegments(stored.all, parts, {
+    currentTerm: rights.history.current,
+    isCut,
+  });
+  if (diverging.length === 0) return;
+  if (log.damage !== null || !parts.isLeader()) {
+    const why = log.damage === null ? "this broker may be deposed" : `the log is damaged: ${log.damage}`;
+    throw new StoreError(`${log.name} differs from its stored segments, and ${why}`);
+  }
+  await stored.discard(
+    new Map(diverging.map(({ segment, offset }) => [stemOf(stored.keyOf(segment)), offset])),
+  );
+  logger.warn(
+    "discarded stored records that the leader's log lacks, after a restore or an unclean election",
+    {
+      partition: log.name,
+      from: diverging.reduce((lowest, { offset }) => Math.min(lowest, offset), Infinity),
+      segments: diverging.length,
+    },
+  );
+}
+
+/** Where the partition ends by its store alone. */
+function storedEnd({ all, start }: StoredSegments): number {
+  return Math.max(start, segmentsInForce(all, ANY_LINEAGE).at(-1)?.to ?? 0);
+}
+
+/** Has a log that was lost go on behind its stored records, whose offsets new records would take otherwise. */
+export async function continueBehindStore({ stored, log, logger }: Reconciliation): Promise<void> {
+  const endOffset = storedEnd(stored);
+  const { latestEpoch } = log.epochs;
+  if (endOffset === 0) return;
+  await log.truncateFullyAndStartAt(endOffset);
+  log.beginEpoch(latestEpoch);
+  logger.warn("a log is empty, and goes on behind its records in remote storage; newer records are lost", {
+    partition: log.name,
+    offset: endOffset,
+  });
+}

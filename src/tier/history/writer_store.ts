@@ -1,0 +1,229 @@
+/**
+ * A store that only one history of a cluster changes. Each node reads the claim regularly, and renews it when no other
+ * node has. README.md in the folder above explains when a history takes the store over.
+ */
+
+import { DecodeError } from "../../core/errors.ts";
+import { toHex } from "../../core/hex.ts";
+import type { Logger } from "../../core/logger.ts";
+import { isRecovery, NO_TERM, numberOfTerm } from "../../core/store_terms.ts";
+import type { Platform } from "../../platform/platform.ts";
+import { contentOf, type ObjectContent, type ObjectStore, StoreError } from "../object_store.ts";
+import { StoreLayer } from "../store_layer.ts";
+import { type Claim, claimKey, encodeClaim, readClaim } from "./claim.ts";
+import { type History, termOfKey } from "./history.ts";
+import { NotWriterError, type StoreRights } from "./store_rights.ts";
+
+export interface WriterStoreParts {
+  readonly store: ObjectStore;
+  readonly clusterId: string;
+  readonly platform: Pick<Platform, "clock" | "random">;
+  readonly logger: Logger;
+  readonly history: () => History;
+  /** True while this node's metadata are certainly recent. */
+  readonly isInTouch: () => boolean;
+  readonly renewalMs: () => number;
+  /** Whether the objects from before a takeover at this time are still kept. */
+  readonly isHeld: (takeoverMs: number) => boolean;
+}
+
+/** A claim expires after this many renewal intervals without a change. A live cluster skips one at most. */
+const LEASE_RENEWALS = 4;
+/** After another writer was seen alive, its silence must last this many times as long: it may only be restarting. */
+const RIVAL_LEASES = 15;
+
+type Decision = Pick<Claim, "state" | "takeover">;
+
+export class WriterStore extends StoreLayer implements StoreRights {
+  readonly #parts: WriterStoreParts;
+  /** The claim of this history as of the last check; null when the store has another one. */
+  #own: Claim | null = null;
+  /** The start of the last complete check. All times here are monotonic. */
+  #checkedMs = -Infinity;
+  #checkedTerm = NO_TERM;
+  #tentativeSinceMs = Infinity;
+  /** The last renewal that was seen, and since when. */
+  #seen: { readonly renewal: string; readonly sinceMs: number } | null = null;
+  #damagedSinceMs = Infinity;
+  /** The last term in which this process had the claim. */
+  #claimedTerm = NO_TERM;
+  #hasRival = false;
+  #checking: Promise<void> | null = null;
+  #isReleased = false;
+
+  constructor(parts: WriterStoreParts) {
+    super(parts.store);
+    this.#parts = parts;
+  }
+
+  get history(): History {
+    return this.#parts.history();
+  }
+
+  async confirm(): Promise<void> {
+    const isOld = this.#nowMs - this.#checkedMs > 2 * this.#parts.renewalMs();
+    if (isOld || this.#checkedTerm !== this.history.current) await this.check();
+    if (this.#own !== null && !this.#isReleased) return;
+    throw new NotWriterError(
+      this.#isReleased
+        ? "this node stops"
+        : this.#hasRival
+        ? "another cluster with this cluster's id writes there, and one of them was restored or rebuilt from the " +
+          "other: this one only reads"
+        : "another cluster with this cluster's id wrote there last: this one only reads until that has stopped",
+    );
+  }
+
+  mayRemove(key: string): boolean {
+    if (this.#own?.state !== "firm") return false;
+    const { takeover } = this.#own;
+    if (takeover === null || !this.#parts.isHeld(takeover.wallMs)) return true;
+    const term = termOfKey(key);
+    return this.history.has(term) && numberOfTerm(term) >= numberOfTerm(takeover.term);
+  }
+
+  override async put(key: string, content: ObjectContent): Promise<void> {
+    await this.confirm();
+    await super.put(key, content);
+  }
+
+  override async remove(key: string): Promise<void> {
+    await this.#confirmRemoval(key);
+    await super.remove(key);
+  }
+
+  override async removeFolder(prefix: string): Promise<void> {
+    await this.#confirmRemoval(prefix);
+    await super.removeFolder(prefix);
+  }
+
+  async #confirmRemoval(key: string): Promise<void> {
+    await this.confirm();
+    if (!this.mayRemove(key)) throw new StoreError(`remove ${key}: the former writer may still need it`);
+  }
+
+  /** Reads the claim, and renews or takes it. To be called every `renewalMs`. Throws StoreError. */
+  check(): Promise<void> {
+    return this.#checking ??= this.#check().finally(() => this.#checking = null);
+  }
+
+  /** Gives the claim up, so that the next writer need not wait. Throws StoreError. */
+  async release(): Promise<void> {
+    if (this.#own === null) return;
+    await this.check();
+    const own: Claim | null = this.#own;
+    this.#isReleased = true;
+    if (own?.state === "firm") await this.#write({ ...own, state: "released" }, this.history);
+  }
+
+  get #nowMs(): number {
+    return this.#parts.platform.clock.monotonicMs();
+  }
+
+  async #check(): Promise<void> {
+    if (this.#isReleased) return;
+    const beganMs = this.#nowMs;
+    const claim = await this.#read();
+    if (!this.#parts.isInTouch()) throw new StoreError("this node is not in touch with its cluster");
+    const { history } = this;
+    const isRenewed = claim !== null && claim.renewal !== this.#seen?.renewal;
+    const isOwn = claim !== null && lastTermOf(claim) === history.current && claim.state !== "released";
+    const decision = isOwn ? this.#continued(claim) : this.#decide(claim, history, isRenewed);
+    if (isRenewed) this.#seen = { renewal: claim.renewal, sinceMs: this.#nowMs };
+    // A full store refuses the renewal. Removals must go on then.
+    if (isOwn || decision === null) this.#onChecked(isOwn ? claim : null, { beganMs, history });
+    if (decision === null || isOwn && isRenewed && decision.state === claim.state) return;
+    this.#onChecked(await this.#write(decision, history), { beganMs, history });
+  }
+
+  #onChecked(own: Claim | null, { beganMs, history }: { beganMs: number; history: History }): void {
+    this.#own = own;
+    this.#checkedMs = beganMs;
+    this.#checkedTerm = history.current;
+    this.#tentativeSinceMs = own?.state === "tentative"
+      ? Math.min(this.#tentativeSinceMs, this.#nowMs)
+      : Infinity;
+    if (own === null) return;
+    this.#claimedTerm = history.current;
+    this.#hasRival = false;
+  }
+
+  /** A damaged claim is an error until it has stayed so for a lease. Then it counts as a claim of another history. */
+  async #read(): Promise<Claim | null> {
+    const { store, clusterId, renewalMs } = this.#parts;
+    try {
+      const claim = await readClaim(store, clusterId);
+      this.#damagedSinceMs = Infinity;
+      return claim;
+    } catch (error) {
+      if (!(error instanceof DecodeError)) throw error;
+      this.#damagedSinceMs = Math.min(this.#damagedSinceMs, this.#nowMs);
+      if (this.#nowMs - this.#damagedSinceMs < LEASE_RENEWALS * renewalMs()) {
+        throw new StoreError(error.message);
+      }
+      return { terms: ["unknown"], state: "released", renewal: "", renewalMs: 0, takeover: null };
+    }
+  }
+
+  /** A tentative claim is firm after a lease without an objection. */
+  #continued({ state, takeover }: Decision): Decision {
+    const isOver = this.#nowMs - this.#tentativeSinceMs >= LEASE_RENEWALS * this.#parts.renewalMs();
+    return { state: isOver ? "firm" : state, takeover };
+  }
+
+  /** Decides about a claim that is not of the current term. Null leaves the store to its writer. */
+  #decide(claim: Claim | null, history: History, isRenewed: boolean): Decision | null {
+    const own = this.#own;
+    if (claim === null) {
+      if (own !== null) return this.#continued(own);
+      return history.terms.some(isRecovery) ? this.#takeOver(history) : { state: "firm", takeover: null };
+    }
+    const term = lastTermOf(claim);
+    const later = history.terms.slice(history.terms.indexOf(term) + 1);
+    const isAncestor = history.has(term) && !later.some(isRecovery);
+    const { takeover } = claim;
+    if (isAncestor && claim.state === "released") return { state: "firm", takeover };
+    if (isAncestor && numberOfTerm(term) >= numberOfTerm(this.#claimedTerm)) {
+      // With a claim of its own, this node has only got another controller. Without one the cluster has crashed, or
+      // this is a copy of a live cluster, which objects at its next check.
+      return own === null ? { state: "tentative", takeover } : this.#continued(claim);
+    }
+    const isLeased = this.#nowMs - this.#checkedMs < LEASE_RENEWALS * this.#parts.renewalMs();
+    if (own?.state === "firm" && isLeased) return { state: "tentative", takeover: own.takeover };
+    if (isRenewed && this.#seen !== null && claim.state !== "released") this.#hasRival = true;
+    const silentMs = isRenewed ? 0 : this.#nowMs - this.#seen!.sinceMs;
+    const leaseMs = LEASE_RENEWALS * claim.renewalMs;
+    const isOver = this.#hasRival
+      ? silentMs >= RIVAL_LEASES * leaseMs
+      : claim.state === "released" || silentMs >= leaseMs;
+    if (!isOver) return null;
+    // An earlier term that nobody renews was stored by a request that came late.
+    return isAncestor && !this.#hasRival ? { state: "tentative", takeover } : this.#takeOver(history);
+  }
+
+  #takeOver({ current: term }: History): Decision {
+    this.#parts.logger.warn(
+      "this cluster takes remote storage over from another cluster with its id, because one of them was restored or " +
+        "rebuilt from the other; older objects stay for remote.storage.takeover.hold.ms",
+    );
+    return { state: "firm", takeover: { wallMs: Math.floor(this.#parts.platform.clock.wallMs()), term } };
+  }
+
+  async #write({ state, takeover }: Decision, { terms }: History): Promise<Claim> {
+    const { store, clusterId, platform, renewalMs } = this.#parts;
+    const claim = {
+      terms,
+      state,
+      renewal: toHex(platform.random.bytes(8)),
+      renewalMs: renewalMs(),
+      takeover,
+    };
+    await store.put(claimKey(clusterId), contentOf(encodeClaim(claim)));
+    this.#seen = { renewal: claim.renewal, sinceMs: this.#nowMs };
+    return claim;
+  }
+}
+
+function lastTermOf({ terms }: Claim): string {
+  return terms.at(-1) ?? NO_TERM;
+}

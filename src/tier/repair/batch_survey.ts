@@ -1,0 +1,98 @@
+/** Reads all batches of a stored segment, and collects what its manifest and its indexes say. */
+
+import { type Long, toNumber } from "../../core/long.ts";
+import { type Loop, runSteps } from "../../core/runner.ts";
+import type { TxnIndexEntry } from "../../log/inspect/index_entries.ts";
+import { LeaderEpochCache } from "../../log/leader_epoch_cache.ts";
+import { MAX_RELATIVE_OFFSET, OffsetIndex } from "../../log/offset_index.ts";
+import { endTxnMarkerOf } from "../../log/producers/producer_state.ts";
+import { scanSegment } from "../../log/recovery/segment_scan.ts";
+import { TimeIndex } from "../../log/time_index.ts";
+import { DiskError } from "../../platform/disk.ts";
+import { type BatchView, NO_TIMESTAMP } from "../../records/batch.ts";
+import { ObjectFile } from "../inspect/stored_files.ts";
+import { baseOffsetOf, idOfKey, LOG } from "../object_keys.ts";
+import { type ObjectStore, StoreError } from "../object_store.ts";
+import type { SegmentEntry } from "../segment_manifest.ts";
+import { DamagedObjectError } from "../stretch_loader.ts";
+
+/** Kafka's default of `index.interval.bytes`. */
+const INDEX_INTERVAL_BYTES = 4096;
+
+export class BatchSurvey {
+  readonly offsets: OffsetIndex;
+  readonly times: TimeIndex;
+  readonly epochs = new LeaderEpochCache();
+  /** In the order of their markers. */
+  readonly aborted: TxnIndexEntry[] = [];
+  /** The first offsets of the transactions without a marker so far, by producer. */
+  readonly open = new Map<Long, number>();
+  #nextOffset: number;
+  #indexedAt = 0;
+  #newest: { readonly timestamp: Long; readonly offset: number };
+
+  private constructor(baseOffset: number) {
+    this.offsets = new OffsetIndex(baseOffset);
+    this.times = new TimeIndex(baseOffset);
+    this.#nextOffset = baseOffset;
+    this.#newest = { timestamp: NO_TIMESTAMP, offset: baseOffset };
+  }
+
+  /**
+   * Surveys the segment with this key, without suffix. Throws {@link DamagedObjectError} unless it consists of sound
+   * batches, and StoreError.
+   */
+  static async of(
+    store: ObjectStore,
+    { key, sizeBytes }: { readonly key: string; readonly sizeBytes: number },
+    loop: Loop,
+  ): Promise<{ readonly survey: BatchSurvey; readonly segment: SegmentEntry }> {
+    const [baseOffset, id] = [baseOffsetOf(key), idOfKey(key)];
+    const survey = new BatchSurvey(baseOffset);
+    const scan = scanSegment(new ObjectFile(store, key + LOG, sizeBytes), {
+      ...{ from: 0, to: sizeBytes, checkCrc: true },
+      order: { nextOffset: baseOffset, endOffset: baseOffset + MAX_RELATIVE_OFFSET + 1 },
+      onBatch: (batch, position) => survey.#take(batch, position),
+      onMisplaced: () => false,
+    });
+    try {
+      const { end, fault } = await runSteps(scan, { loop, what: "tier: survey a segment" });
+      if (fault !== null || end === 0 || id === null) {
+        throw new DamagedObjectError(`read ${key}${LOG}: ${fault ?? "no segment"} at byte ${end}`);
+      }
+    } catch (error) {
+      if (!(error instanceof DiskError)) throw error;
+      throw new StoreError(error.message, { isMissing: error.code === "not-found" });
+    }
+    survey.times.maybeAppend(survey.#newest.timestamp, survey.#newest.offset);
+    const segment = {
+      ...{ id, baseOffset, sizeBytes, endOffset: survey.#nextOffset, epochs: survey.epochs.entries },
+      ...{ maxTimestampMs: toNumber(survey.#newest.timestamp), hasAborted: false, isEncoded: false },
+    };
+    return { survey, segment };
+  }
+
+  #take(batch: BatchView, position: number): void {
+    const { lastOffset, maxTimestamp, producerId } = batch;
+    this.epochs.learn(Math.max(0, batch.partitionLeaderEpoch), this.#nextOffset);
+    if (maxTimestamp > this.#newest.timestamp) this.#newest = { timestamp: maxTimestamp, offset: lastOffset };
+    if (position - this.#indexedAt > INDEX_INTERVAL_BYTES) {
+      this.offsets.append(lastOffset, position);
+      this.times.maybeAppend(this.#newest.timestamp, this.#newest.offset);
+      this.#indexedAt = position;
+    }
+    if (batch.isControl) this.takeMarker(batch);
+    else if (batch.isTransactional && !this.open.has(producerId)) this.open.set(producerId, batch.baseOffset);
+    this.#nextOffset = batch.nextOffset;
+  }
+
+  /** Ends the open transaction of a control batch, which may lie behind the segment. */
+  takeMarker(batch: BatchView): void {
+    const { producerId, lastOffset } = batch;
+    const [marker, firstOffset] = [endTxnMarkerOf(batch), this.open.get(producerId)];
+    if (marker === null || firstOffset === undefined) return;
+    this.open.delete(producerId);
+    // Earlier segments may have other open transactions. A low last stable offset only makes readers look further.
+    if (marker.aborted) this.aborted.push({ producerId, firstOffset, lastOffset, lastStableOffset: 0 });
+  }
+}

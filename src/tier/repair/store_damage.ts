@@ -1,0 +1,119 @@
+/** The damage of a partition in its store: repairs what can be built again, and names the rest. */
+
+import type { Logger } from "../../core/logger.ts";
+import { baseOffsetOf } from "../object_keys.ts";
+import type { SegmentEntry } from "../segment_manifest.ts";
+import { gapsIn, type OffsetRange, type SegmentInForce } from "../segments_in_force.ts";
+import type { StoredSegments } from "../stored_segments.ts";
+import { DamagedObjectError } from "../stretch_loader.ts";
+import { type RepairParts, repairSegment } from "./segment_repair.ts";
+
+/** A report names this many ranges. */
+const MAX_RANGES = 5;
+
+export interface StoreDamageParts extends Omit<RepairParts, "log"> {
+  readonly stored: StoredSegments;
+  readonly logger: Logger;
+}
+
+/** The state of the partition. */
+export interface TierState {
+  readonly log: RepairParts["log"];
+  readonly inForce: readonly SegmentInForce[];
+  /** The offsets that neither the store nor the disk has, although nobody has deleted them. */
+  readonly missing: readonly OffsetRange[];
+}
+
+export class StoreDamage {
+  readonly #parts: StoreDamageParts;
+  /** The errors of segments whose bytes are wrong, by key. */
+  readonly #faults = new Map<string, string>();
+  /** The objects of batches from which no segment could be built. */
+  readonly #unusable = new Set<string>();
+
+  constructor(parts: StoreDamageParts) {
+    this.#parts = parts;
+  }
+
+  onFault(key: string, { message }: DamagedObjectError): void {
+    this.#faults.set(key, message);
+  }
+
+  /** Forgets the faults, because somebody may have put good copies in their place. Reads find the others again. */
+  clear(): void {
+    this.#faults.clear();
+    this.#unusable.clear();
+  }
+
+  /** The segments in force, by `select`. Damaged ones are left out if other copies have all their records. */
+  choose(
+    segments: readonly SegmentEntry[],
+    select: (segments: readonly SegmentEntry[]) => SegmentInForce[],
+  ): SegmentInForce[] {
+    let [rest, inForce] = [segments, select(segments)];
+    for (const key of this.#faults.keys()) {
+      const part = inForce.find(({ segment }) => this.#parts.stored.keyOf(segment) === key);
+      if (part === undefined) continue;
+      const others = rest.filter((one) => one !== part.segment);
+      const without = select(others);
+      if (gapsIn(without, part).length === 0) [rest, inForce] = [others, without];
+    }
+    return inForce;
+  }
+
+  /** Describes the damage for an operator; null when there is none. */
+  describe({ inForce, missing }: Omit<TierState, "log">): string | null {
+    const { partition: { topic, index }, stored } = this.#parts;
+    if (missing.length > 0) {
+      const ranges = missing.slice(0, MAX_RANGES).map(({ from, to }) => `${from} to ${to - 1}`);
+      const more = missing.length > MAX_RANGES ? ` and ${missing.length - MAX_RANGES} more ranges` : "";
+      return `offsets ${ranges.join(", ")}${more} of ${topic}-${index} are missing in remote storage`;
+    }
+    if (this.#faults.size === 0) return null;
+    const part = inForce.find(({ segment }) => this.#faults.has(stored.keyOf(segment)));
+    return part === undefined
+      ? null
+      : `offsets ${part.from} to ${part.to - 1} of ${topic}-${index}: ${
+        this.#faults.get(stored.keyOf(part.segment))
+      }`;
+  }
+
+  /** Repairs one segment; false when none is left. Throws StoreError. */
+  async repairNext(state: TierState): Promise<boolean> {
+    const { stored, logger } = this.#parts;
+    // The newest first: the markers of a segment's transactions may be in the next ones.
+    const [next] = [...stored.incomplete]
+      .filter(([key, { logBytes }]) =>
+        logBytes !== null && !this.#unusable.has(key) && this.#isNeeded(key, state)
+      )
+      .sort(([a], [b]) => baseOffsetOf(b) - baseOffsetOf(a));
+    if (next === undefined) return false;
+    const [key, { logBytes }] = next;
+    try {
+      const damaged = { key, sizeBytes: logBytes!, known: stored.get(key) };
+      stored.add(await repairSegment({ ...this.#parts, log: state.log }, damaged));
+      logger.warn("built the indexes and the manifest of a stored segment again: one of them was missing", {
+        key,
+      });
+    } catch (error) {
+      if (!(error instanceof DamagedObjectError)) throw error;
+      this.#unusable.add(key);
+      this.onFault(key, error);
+      logger.warn("cannot build the indexes and the manifest of a stored segment", {
+        key,
+        reason: error.message,
+      });
+    }
+    return true;
+  }
+
+  /** Batches without a manifest are usually those of a failed copy. They count only where records are missing. */
+  #isNeeded(key: string, { inForce, missing }: TierState): boolean {
+    const { stored } = this.#parts;
+    if (stored.get(key) !== undefined) return inForce.some(({ segment }) => stored.keyOf(segment) === key);
+    const baseOffset = baseOffsetOf(key);
+    return missing.some(({ from, to }) =>
+      baseOffset < to && baseOffset >= (inForce.findLast((part) => part.to <= from)?.segment.baseOffset ?? 0)
+    );
+  }
+}

@@ -1,0 +1,47 @@
+/** Retention of a partition with remote storage: over the store and the disk together. */
+
+import { sum } from "../core/lists.ts";
+import type { PartitionLog } from "../log/partition_log.ts";
+import { newestMs } from "../log/retention/retention.ts";
+import type { RetentionClock } from "../log/retention/retention_clock.ts";
+import type { SegmentInForce } from "./segments_in_force.ts";
+
+/** The offset behind the last of the oldest segments that retention gives up; 0 for none. */
+export async function retainedFrom(
+  log: PartitionLog,
+  stored: readonly SegmentInForce[],
+  clock: RetentionClock,
+): Promise<number> {
+  const { retentionMs, retentionBytes } = log.config.tier ?? { retentionMs: -1, retentionBytes: -1 };
+  const limitMs = retentionMs < 0 ? -Infinity : clock.limitMs(retentionMs);
+  const pieces = [...piecesOf(log, stored)];
+  let surplusBytes = retentionBytes < 0 ? -1 : sum(pieces.map((one) => one.sizeBytes)) - retentionBytes;
+  let offset = 0;
+  for (const { to, sizeBytes, newestMs, mayGo } of pieces) {
+    surplusBytes -= sizeBytes;
+    if (!mayGo || (surplusBytes < 0 && await newestMs() >= limitMs)) break;
+    offset = to;
+  }
+  return offset;
+}
+
+/** The partition's segments: those in the store, then those that are only on the disk. */
+function* piecesOf(log: PartitionLog, stored: readonly SegmentInForce[]) {
+  for (const part of stored) {
+    // Stored segments behind a gap are on the disk as well, and must not count twice.
+    if (part.from > log.copiedTo) continue;
+    const newest = part.segment.maxTimestampMs;
+    yield { to: part.to, sizeBytes: sizeOf(part), mayGo: true, newestMs: () => Promise.resolve(newest) };
+  }
+  for (const segment of log.segments.list) {
+    const to = log.endOf(segment);
+    if (to <= log.copiedTo || segment.sizeBytes === 0) continue;
+    const { sizeBytes } = segment;
+    yield { to, sizeBytes, mayGo: to <= log.highWatermark, newestMs: () => newestMs(log, segment) };
+  }
+}
+
+/** The approximate size of a part of a segment. */
+export function sizeOf({ segment, from, to }: SegmentInForce): number {
+  return segment.sizeBytes * (to - from) / (segment.endOffset - segment.baseOffset);
+}
