@@ -2,7 +2,8 @@
 FROM node:22-bookworm-slim AS build
 WORKDIR /build
 COPY . .
-RUN npx -y deno@2.9.6 task compile
+# Bun's executable is the one that the tests run.
+RUN npx -y deno@2.9.6 task compile --with bun
 
 FROM debian:bookworm-slim
 RUN useradd --system --uid 10001 --home-dir /data sluice \

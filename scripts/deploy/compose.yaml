@@ -5,9 +5,8 @@
 
 x-node: &node
   image: sluice
-  build:
-    context: ../..
-    dockerfile: scripts/deploy/Dockerfile
+  # The first service builds the image.
+  pull_policy: never
   restart: unless-stopped
   stop_grace_period: 30s
   environment: &environment
@@ -24,6 +23,9 @@ x-node: &node
 services:
   sluice-1:
     <<: *node
+    build:
+      context: ../..
+      dockerfile: scripts/deploy/Dockerfile
     command: ["broker", "--node-id", "1"]
     ports: ["127.0.0.1:19092:9094", "127.0.0.1:8080:8080"]
     volumes: ["data-1:/data"]
@@ -32,6 +34,7 @@ services:
       SLUICE_ADVERTISED_LISTENERS: INTERNAL://sluice-1:9092,EXTERNAL://localhost:19092
   sluice-2:
     <<: *node
+    depends_on: [sluice-1]
     command: ["broker", "--node-id", "2"]
     ports: ["127.0.0.1:29092:9094"]
     volumes: ["data-2:/data"]
@@ -40,6 +43,7 @@ services:
       SLUICE_ADVERTISED_LISTENERS: INTERNAL://sluice-2:9092,EXTERNAL://localhost:29092
   sluice-3:
     <<: *node
+    depends_on: [sluice-1]
     command: ["broker", "--node-id", "3"]
     ports: ["127.0.0.1:39092:9094"]
     volumes: ["data-3:/data"]

@@ -1,6 +1,7 @@
 # Three nodes, each broker and controller, behind the name "sluice": kubectl apply -f scripts/deploy/kubernetes.yaml
 #
-# Clients in the cluster connect to sluice:9092. For more brokers raise "replicas": only the first three are
+# Build the image as sluice:0.1.0 and load it into the cluster, or push it to your registry and name that below.
+# Clients connect to sluice.NAMESPACE.svc:9092. For more brokers raise "replicas": only the first three are
 # controllers, the others find them by the same list.
 apiVersion: v1
 kind: Service
@@ -58,12 +59,15 @@ spec:
                   matchLabels: { app: sluice }
       containers:
         - name: sluice
-          image: sluice
+          image: sluice:0.1.0
+          imagePullPolicy: IfNotPresent
           # A pod's number is its node id.
           command: ["sh", "-c"]
           args:
-            - exec sluice broker --node-id "${HOSTNAME##*-}" --advertise "$HOSTNAME.sluice:9092"
+            - exec sluice broker --node-id "${HOSTNAME##*-}" --advertise "$HOSTNAME.sluice.$NAMESPACE.svc:9092"
           env:
+            - name: NAMESPACE
+              valueFrom: { fieldRef: { fieldPath: metadata.namespace } }
             - name: SLUICE_LISTENERS
               value: PLAINTEXT://0.0.0.0:9092
             - name: SLUICE_CONTROLLER_LISTEN

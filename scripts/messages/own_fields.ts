@@ -38,6 +38,8 @@ export const ownFields: Readonly<Record<string, readonly string[]>> = {
   DescribeLogDirsRequest: [
     "/** Our own: requests details about the storage of replicas. */",
     'storage: bool("2+", { tag: OWN_TAGS }),',
+    "/** Requests the stray folders of each directory. */",
+    'strays: bool("2+", { tag: OWN_TAGS + 9 }),',
   ],
   "DescribeLogDirsResponse.results.topics.partitions": [
     'segmentCount: int32("2+", { tag: OWN_TAGS, default: -1 }),',
@@ -57,6 +59,8 @@ export const ownFields: Readonly<Record<string, readonly string[]>> = {
   "DescribeLogDirsResponse.results": [
     "/** Our own: a sync of the disk takes longer than log.dir.slow.ms. */",
     'isSlow: bool("2+", { tag: OWN_TAGS }),',
+    "/** On request: the folders with logs that no partition uses. */",
+    'strays: arrayOf(string, "2+", { optional: true, tag: OWN_TAGS + 9 }),',
   ],
   DescribeLogDirsResponse: [
     "/** Our own: the broker's clock in Unix milliseconds, when `storage` is requested; otherwise 0. */",

@@ -149,6 +149,21 @@ export const catalog: Group = {
         "Balance replicas and leaders over the brokers",
         () => import("./cluster/balance.ts"),
       ),
+      command(
+        "features",
+        "Show the levels of metadata.version and other features",
+        () => import("./cluster/features.ts"),
+      ),
+      command(
+        "upgrade",
+        "Finish an upgrade by raising the feature levels",
+        () => import("./cluster/features.ts"),
+      ),
+      {
+        name: "log-level",
+        brief: "Show or set the log level of running brokers",
+        load: async () => (await import("./cluster/log_level.ts")).logLevelCommand,
+      },
     ]),
     command(
       "certificate",

@@ -12,6 +12,7 @@ import type { Definition } from "./definition.ts";
 import { withVariables } from "./file_variables.ts";
 import { parseHumanValue } from "./human_values.ts";
 import { imageSettings } from "./image_variables.ts";
+import { jaasFileSettings } from "./jaas_file.ts";
 import { baseName } from "./listener_prefix.ts";
 import { withoutPluginStorage } from "./plugin_storage.ts";
 import { nearest } from "./suggest.ts";
@@ -28,7 +29,7 @@ export interface ConfigSources {
   readonly file?: ConfigFile;
   /** A config file with lower priority, named by SLUICE_CONFIG: the defaults of a container image. */
   readonly defaults?: ConfigFile;
-  /** Reads the files that variables in the config file name. */
+  /** Reads the files that KAFKA_OPTS and variables in the config file name. */
   readonly readFile?: (path: string) => Uint8Array;
 }
 
@@ -195,6 +196,13 @@ export async function loadConfig(sources: ConfigSources = {}): Promise<LoadedCon
   layers.settleNodeId();
   if (environment !== undefined) layers.addAwsVariables(environment);
   layers.checkRemoteStorage();
+  const options = environment?.["KAFKA_OPTS"];
+  if (options !== undefined && sources.readFile !== undefined && layers.problems.length === 0) {
+    const jaas = jaasFileSettings(options, new BrokerConfig(new Map(layers.settings)), sources.readFile);
+    layers.add("file", jaas.entries, "refuse");
+    layers.warnings.push(...jaas.warnings);
+    notes.push(...jaas.notes);
+  }
   if (layers.problems.length > 0) throw new UsageError(layers.problems.join("\n"));
   return { config: new BrokerConfig(layers.settings), warnings: layers.warnings, notes };
 }

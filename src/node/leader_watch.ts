@@ -30,7 +30,11 @@ export class LeaderWatch {
     this.#timers = tools.timers;
     this.#logger = tools.logger;
     this.#recall = tools.recall;
-    watched.member.quorum.onLeadership(() => this.#look());
+  }
+
+  /** Begins when the node takes part in the quorum. While it checks its logs before that, it cannot know a leader. */
+  start(): void {
+    this.#member.quorum.onLeadership(() => this.#look());
     this.#look();
   }
 

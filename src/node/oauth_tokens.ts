@@ -3,6 +3,7 @@
 import type { BrokerConfig } from "../config/broker_config.ts";
 import { type ListenerScope, listenerSetting } from "../config/listener_settings.ts";
 import { UsageError } from "../core/errors.ts";
+import { pathOfFileUrl } from "../core/file_url.ts";
 import { savedText } from "../core/text_file.ts";
 import type { Platform } from "../platform/platform.ts";
 import { askProvider } from "../security/sasl/identity_provider.ts";
@@ -71,7 +72,7 @@ async function fetchKeys(
   { platform, jaas }: { readonly platform: Platform; readonly jaas: JaasEntry | null },
 ): Promise<string> {
   if (url.startsWith("file:")) {
-    const file = decodeURIComponent(new URL(url).pathname);
+    const file = pathOfFileUrl(url);
     return savedText(file, platform.disk.readFile(file));
   }
   return await askProvider({ url, wanted: "the keys of tokens", maxBytes: MAX_KEYS_BYTES, jaas }, platform);

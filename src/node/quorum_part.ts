@@ -141,6 +141,7 @@ export class QuorumPart {
   /** Takes part in the quorum, and answers its peers, whose requests are for a replica that has been started. */
   start(): void {
     this.member.start();
+    this.#watch.start();
     this.#serve();
   }
 

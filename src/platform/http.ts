@@ -71,6 +71,8 @@ export interface Http {
    * HTTPS uses the runtime's authorities unless `credentials` are given.
    */
   fetch(request: Request, credentials?: HttpCredentials | ExtraAuthorities | null): Promise<Response>;
+  /** The same for plain HTTP to another process of this machine: it ignores HTTP_PROXY. */
+  fetchDirect(request: Request): Promise<Response>;
   /**
    * The same for a large answer, whose body comes to the beginning of `target` while the loop is free. Rejects with
    * DecodeError when it is longer. The request has no body. Absent where answers come from memory.

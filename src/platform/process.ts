@@ -65,7 +65,7 @@ export interface ChildProcess {
   readonly ended: Promise<number>;
   /** Writes to its standard input. Errors are ignored: {@link ended} tells when it has gone. */
   write(bytes: Uint8Array): Promise<void>;
-  /** Does nothing when it has ended. */
+  /** Does nothing when it has ended. Throws for SIGSTOP and SIGCONT on Windows. */
   signal(signal: ChildSignal): void;
 }
 

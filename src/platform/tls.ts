@@ -46,6 +46,8 @@ export interface TlsClientSide {
   readonly context: TlsContext;
   /** Whether the certificate must contain the name of the connected host. */
   readonly checksHost: boolean;
+  /** Names of which it must contain one instead, where the connection takes another way than the advertised one. */
+  readonly hosts?: readonly string[];
 }
 
 /** The result of a handshake. */

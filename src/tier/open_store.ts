@@ -2,6 +2,7 @@
 
 import { UsageError } from "../core/errors.ts";
 import type { Logger } from "../core/logger.ts";
+import { pathOfFileUrl } from "../core/file_url.ts";
 import { textOfFile } from "../core/text_file.ts";
 import { type Disk, DiskError } from "../platform/disk.ts";
 import type { Platform } from "../platform/platform.ts";
@@ -56,9 +57,9 @@ async function openPlainStore(
   platform: Platform,
   logger: Pick<Logger, "warn"> | null,
 ): Promise<ObjectStore> {
-  const { protocol, pathname } = new URL(settings.url);
+  const { protocol } = new URL(settings.url);
   if (protocol === "file:") {
-    return new FolderStore(platform.disk, decodeURIComponent(pathname).replace(/\/+$/, ""));
+    return new FolderStore(platform.disk, pathOfFileUrl(settings.url).replace(/\/+$/, ""));
   }
   const { caFile } = settings;
   const authorities = caFile === null ? null : readPem("remote.storage.ca.file", caFile, platform.disk);

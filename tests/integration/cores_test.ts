@@ -2,7 +2,14 @@
 
 import assert from "node:assert/strict";
 import kafkajs from "kafkajs";
-import { bootstrapOf, type BrokerOptions, BrokerProcess, startBroker } from "../harness/broker.ts";
+import {
+  bootstrapOf,
+  type BrokerOptions,
+  BrokerProcess,
+  startBroker,
+  temporaryDirectory,
+} from "../harness/broker.ts";
+import { freePort } from "../../scripts/free_ports.ts";
 import { patientKafkaJs } from "../harness/patient_clients.ts";
 import { overviewOf } from "../harness/cluster_state.ts";
 import { becomes, eventually } from "../harness/eventually.ts";
@@ -246,4 +253,52 @@ Deno.test("cores: brokers that ask for certificates and logins reach each other,
   broker.args = ["--cores", "1"];
   await broker.start();
   await becomes(ids, "1");
+});
+
+/** Both brokers are ready, and each replicates a record to the other. */
+async function assertAllAlive(broker: BrokerProcess): Promise<void> {
+  const health = async (node: number) => (await fetch(`${broker.httpUrl}/health/ready?node=${node}`)).status;
+  assert.deepEqual([await health(1), await health(2)], [200, 200], broker.stderr);
+  const headers = { "content-type": "application/json" };
+  const post = (path: string, body: object) =>
+    fetch(broker.httpUrl + path, { method: "POST", headers, body: JSON.stringify(body) });
+  assert((await post("/topics/both", { partitions: 2, replicationFactor: 2 })).ok);
+  for (const partition of [0, 1]) {
+    const stored = await post("/topics/both/produce", { value: "a", partition });
+    assert(stored.ok, await stored.text());
+  }
+}
+
+Deno.test("cores: brokers find each other behind a mapped port and in spite of a proxy", async () => {
+  // Nothing listens on the advertised ports or on that of the proxy.
+  const [outside, proxy] = [freePort(), freePort()];
+  await using broker = await startCores(2, {
+    http: "127.0.0.1:0",
+    prefix: ["env", `HTTP_PROXY=http://127.0.0.1:${proxy}`, "NO_PROXY=", "no_proxy="],
+    args: ["--advertise", `127.0.0.9:${outside}`],
+    configs: { "min.insync.replicas": 2 },
+  });
+  await assertAllAlive(broker);
+  await broker.restart();
+  assert.match((await broker.stop()).stdout, /"nodes":\[1,2\]/);
+});
+
+Deno.test("cores: the certificate needs only the advertised name, not that of the machine", async () => {
+  const cwd = temporaryDirectory();
+  await runSluice(["certificate", "localhost"], { cwd });
+  const port = freePort();
+  await using broker = await startCores(2, {
+    http: "127.0.0.1:0",
+    listensAsConfigured: true,
+    args: [
+      "--tls",
+      `${cwd}/certificates/localhost.pem`,
+      "--listen",
+      `127.0.0.1:${port}`,
+      "--advertise",
+      `localhost:${port}`,
+    ],
+    configs: { "min.insync.replicas": 2 },
+  });
+  await assertAllAlive(broker);
 });

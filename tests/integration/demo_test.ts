@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { DemoProcess } from "../harness/demo.ts";
-import { becomes } from "../harness/eventually.ts";
+import { becomes, eventually } from "../harness/eventually.ts";
 import { eventWhere } from "../harness/events.ts";
 import { runSluice } from "../harness/sluice_command.ts";
 
@@ -91,4 +91,13 @@ Deno.test("the laboratory is only for this machine", async () => {
   const { code, stderr } = await runSluice(["demo", "--http", "0.0.0.0:0"]);
   assert.equal(code, 2);
   assert.match(stderr, /can kill its nodes/);
+});
+
+Deno.test("the demo has a stream program, which writes records with a schema", async () => {
+  await using demo = await DemoProcess.start(["--brokers", "1"]);
+  await eventually(async () => {
+    const read = await runSluice(["consume", "revenue", "--exit", "--from", "start", "-b", demo.bootstrap]);
+    assert.match(read.stdout, /^{"orders":\d+,"cents":\d+}\n/);
+  });
+  assert.deepEqual(await (await fetch(`${demo.url}subjects`)).json(), ["revenue-value"]);
 });

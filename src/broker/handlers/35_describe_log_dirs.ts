@@ -5,6 +5,8 @@
  */
 
 import { addTo } from "../../core/lists.ts";
+import { isMarked } from "../../log/directory_entries.ts";
+import { STRAY_DIRECTORY_SUFFIX } from "../../log/file_names.ts";
 import { ErrorCode } from "../../protocol/error_codes.ts";
 import {
   describeLogDirs,
@@ -60,11 +62,18 @@ export function describeLogDirsHandler(broker: BrokerContext): Handler {
           usableBytes: space.freeBytes,
           isCordoned: isCordoned(broker.config, logDir),
           isSlow: slow.includes(logDir),
+          ...(request.strays && { strays: straysIn(broker, logDir) }),
         };
       }),
       clockMs: request.storage ? Math.round(broker.platform.clock.wallMs()) : 0,
     };
   }, { needs: broker.access.onCluster(ClusterRight.DESCRIBE) });
+}
+
+function straysIn({ platform: { disk } }: BrokerContext, directory: string): string[] {
+  return disk.list(directory).map(({ name }) => name).filter((name) =>
+    isMarked(name, STRAY_DIRECTORY_SUFFIX)
+  );
 }
 
 type Described = ReturnType<typeof describe>;

@@ -6,6 +6,7 @@ import { debugging } from "../../core/debugging.ts";
 import { messageOf } from "../../core/errors.ts";
 import type { Logger } from "../../core/logger.ts";
 import { makeEphemeralDirectory } from "../../platform/adapters/ephemeral_directory.ts";
+import { withLocalRoutes } from "../../platform/local_routes.ts";
 import { LogOutput } from "../../platform/log_output.ts";
 import { type CliContext, ExitCode } from "../context.ts";
 import { needsSeveral } from "./cores/core_count.ts";
@@ -34,7 +35,9 @@ export async function runBroker(
   given: CliContext,
 ): Promise<number> {
   const kept = KeptBroker.in(given.process);
-  const context = kept === null ? given : { ...given, process: kept.process };
+  const context = kept === null
+    ? given
+    : { ...given, process: kept.process, platform: withLocalRoutes(given.platform, () => kept.routes) };
   const { process, platform } = context;
   debugging.overwritesRequests = process.env("SLUICE_DEBUG") === "requests";
   const loaded = await load(context);
@@ -110,6 +113,11 @@ function stopRequests(
     resolve(signal);
   };
   const signals = hasRestart ? ["SIGINT", "SIGTERM"] as const : ["SIGINT", "SIGTERM", "SIGHUP"] as const;
-  const handlers = signals.map((signal) => process.onSignal(signal, () => ask(signal)));
+  const handlers = signals.map((signal) =>
+    process.onSignal(signal, () => {
+      if (signal === "SIGHUP" && process.outlivesTerminal) logger.info("ignoring SIGHUP, as under nohup");
+      else ask(signal);
+    })
+  );
   return { requested: promise, ask, release: () => handlers.forEach((remove) => remove()) };
 }

@@ -5,6 +5,7 @@ import { Node, type NodeOptions } from "../../node/node.ts";
 import { NetworkError } from "../../platform/network.ts";
 import { type CliContext, ExitCode, print } from "../context.ts";
 import { CommandError } from "../exit.ts";
+import { routesTo } from "./cores/routes.ts";
 import { releaseCodeWhileIdle } from "./idle_memory.ts";
 import { readyLine } from "./ready.ts";
 import type { Run } from "./run.ts";
@@ -37,8 +38,9 @@ export async function serveNode(config: BrokerConfig, run: Run, context: CliCont
   await print(context, readyLine(ready, { format, isHttpSecure: config.get("http.tls") })).catch(() => {});
   process.tellReady();
   const endRelease = releaseCodeWhileIdle(process, platform);
+  const routes = () => kept?.routes ?? routesTo(config, { ready, hostName: process.hostName() });
   const programs = config.get("stream.deploy.enable") && node.roles.includes("broker")
-    ? (await import("../stream/host.ts")).startPrograms(node, config, context)
+    ? (await import("../stream/host.ts")).startPrograms(node, { config, routes }, context)
     : null;
   const ends: Promise<string | void>[] = [run.stopped, failed.promise];
   const leave = async () => await (await import("./cores/leave.ts")).leaveForGood(node, run, context);

@@ -1,7 +1,7 @@
 /** `sluice demo`: a cluster on this machine for experiments with failures. */
 
 import { defineCommand, type ValuesOf } from "../command.ts";
-import { address, integer, message, option, toggle, withDefault } from "../options.ts";
+import { address, integer, message, option, optional, toggle, withDefault } from "../options.ts";
 
 const flags = {
   brokers: withDefault(
@@ -10,13 +10,11 @@ const flags = {
     }),
     3,
   ),
-  http: withDefault(
-    option("--http", address, {
-      description: message`Where the dashboard is (127.0.0.1:8080 unless set). Port 0 takes a free one.`,
-    }),
-    { host: "127.0.0.1", port: 8080 },
-  ),
-  idle: toggle("--idle", message`Without sample traffic.`),
+  http: optional(option("--http", address, {
+    description:
+      message`Where the dashboard is (127.0.0.1:8080 unless set, or a free port when that is taken).`,
+  })),
+  idle: toggle("--idle", message`Without sample traffic, schema and stream program.`),
   logs: toggle("--logs", message`Show what the nodes log, on standard error.`),
 };
 
@@ -25,7 +23,7 @@ export type DemoOptions = ValuesOf<typeof flags>;
 export const demoCommand = defineCommand({
   options: flags,
   description:
-    message`Runs a cluster on this machine with sample traffic and a dashboard that can also stop, kill, freeze and cut off its nodes. Ctrl-C ends it and deletes its data.`,
+    message`Runs a cluster on this machine with sample traffic, a schema, a stream program and a dashboard that can also stop, kill, freeze and cut off its nodes. Ctrl-C ends it and deletes its data. Unless it is idle, every user of this machine can deploy programs to it, which run as you.`,
   examples: [
     ["sluice demo", "Three nodes, and a dashboard at http://127.0.0.1:8080"],
     ["sluice demo --brokers 5 --idle", "Five nodes without traffic, for one's own clients"],

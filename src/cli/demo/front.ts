@@ -104,7 +104,7 @@ export class Front {
     });
     abandoned.catch(() => {});
     try {
-      const asked = this.#http.fetch(
+      const asked = this.#http.fetchDirect(
         new Request(`http://${node.http.host}:${node.http.port}${pathname}${search}`, {
           method: request.method,
           headers,

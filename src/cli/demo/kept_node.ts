@@ -97,8 +97,8 @@ export class KeptNode {
   }
 
   freeze(): void {
-    this.isFrozen = true;
     this.#child?.signal("SIGSTOP");
+    this.isFrozen = true;
   }
 
   thaw(): void {

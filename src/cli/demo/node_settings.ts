@@ -1,6 +1,7 @@
 /** How the nodes of a demo cluster are set up. */
 
 import type { Address, Network } from "../../platform/network.ts";
+import type { DemoOptions } from "./command.ts";
 
 const HOST = "127.0.0.1";
 /** Where clients are first looked for. */
@@ -68,7 +69,11 @@ function isFree(network: Network, port: number): boolean {
 }
 
 /** The nodes of a cluster with their data below `directory`. */
-export function planNodes(brokers: number, directory: string, network: Network): PlannedNode[] {
+export function planNodes(
+  { brokers, idle }: Pick<DemoOptions, "brokers" | "idle">,
+  directory: string,
+  network: Network,
+): PlannedNode[] {
   const free = freePorts(network, brokers * 4);
   const take = () => free.pop()!;
   const ids = Array.from({ length: brokers }, (_, index) => index + 1);
@@ -84,6 +89,7 @@ export function planNodes(brokers: number, directory: string, network: Network):
     const configs = {
       ...clusterConfigs(brokers),
       "node.id": String(id),
+      "stream.deploy.enable": String(!idle),
       "listeners": `PLAINTEXT://${HOST}:${client.port},PEER://${HOST}:${peerPort}`,
       "controller.quorum.voters": quorum,
       ...(voters.includes(id) ? { "controller.listen": `${HOST}:${controllerPort}` } : {}),

@@ -11,17 +11,19 @@ import { Front } from "./front.ts";
 import { Keeper } from "./keeper.ts";
 import { KeptNode } from "./kept_node.ts";
 import { type DemoNodeSettings, planNodes, SETTINGS_VARIABLE } from "./node_settings.ts";
+import { REVENUE } from "./sample_program.ts";
 import { Traffic } from "./traffic.ts";
 
 /** How long open responses may continue at the end, in milliseconds. */
 const HTTP_GRACE_MS = 200;
+const USUAL_HTTP: Address = { host: "127.0.0.1", port: 8080 };
 
 export async function runDemo(options: DemoOptions, context: CliContext): Promise<number> {
   const settings = context.process.env(SETTINGS_VARIABLE);
   if (settings !== undefined) return await runDemoNode(JSON.parse(settings) as DemoNodeSettings, context);
   const { platform, process } = context;
   if (platform.http === undefined) throw new CommandError("this platform has no HTTP server");
-  if (!isLoopback(options.http.host)) {
+  if (options.http !== undefined && !isLoopback(options.http.host)) {
     throw new UsageError(
       `--http ${
         formatAddress(options.http)
@@ -33,7 +35,9 @@ export async function runDemo(options: DemoOptions, context: CliContext): Promis
   const end = Promise.withResolvers<void>();
   // One signal or several: ending takes no time worth interrupting, and would leave processes and data behind.
   const releases = (["SIGINT", "SIGTERM", "SIGHUP"] as const).map((signal) =>
-    process.onSignal(signal, end.resolve)
+    process.onSignal(signal, () => {
+      if (signal !== "SIGHUP" || !process.outlivesTerminal) end.resolve();
+    })
   );
   const demo = new Demo(options, directory, context);
   try {
@@ -62,7 +66,7 @@ class Demo {
     };
     this.#options = options;
     this.#context = context;
-    this.#nodes = planNodes(options.brokers, directory, platform.network)
+    this.#nodes = planNodes(options, directory, platform.network)
       .map((plan) => new KeptNode(plan, { process, timers: platform.timers, onLog }));
     this.#front = new Front(platform.http!, this.#nodes);
     this.#front.serve(new Keeper(this.#nodes, (node) => this.#front.abandon(node)));
@@ -72,9 +76,9 @@ class Demo {
   }
 
   async start(): Promise<void> {
-    const address = await this.#listen();
+    const address = await this.#listen(this.#options.http ?? USUAL_HTTP);
     await Promise.all(this.#nodes.map((node) => node.start()));
-    await this.#traffic?.start();
+    await this.#traffic?.start(this.#nodes[0]!.http);
     const brokers = this.#nodes.map(({ client }) => formatAddress(client)).join(",");
     const serve = this.#nodes.length === 1
       ? "A broker serves"
@@ -86,19 +90,22 @@ class Demo {
       "",
       `  Dashboard   http://${formatAddress(address)}/`,
       `  Brokers     ${brokers}`,
+      ...(this.#traffic === null
+        ? []
+        : [`  Try         sluice consume ${REVENUE} -b ${formatAddress(this.#nodes[0]!.client)}`]),
       "",
     ];
     await print(this.#context, lines.join("\n"));
   }
 
-  async #listen(): Promise<Address> {
-    const { http } = this.#options;
+  async #listen(http: Address): Promise<Address> {
     try {
       const server = await this.#context.platform.http!.serve(http, this.#front.answer);
       this.#stopFront = (graceMs) => server.stop(graceMs);
       return server.address;
     } catch (error) {
       if (!(error instanceof NetworkError)) throw error;
+      if (http === USUAL_HTTP) return await this.#listen({ ...http, port: 0 });
       throw new CommandError(`${messageOf(error)}; --http 127.0.0.1:0 takes a free port`);
     }
   }

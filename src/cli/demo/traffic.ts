@@ -11,6 +11,7 @@ import { VERSION } from "../../core/version.ts";
 import { ErrorCode } from "../../protocol/error_codes.ts";
 import type { Address } from "../../platform/network.ts";
 import type { Platform } from "../../platform/platform.ts";
+import { deploySampleProgram, REVENUE } from "./sample_program.ts";
 import { sampleRecord, type SampleTopic, sampleTopics } from "./sample_records.ts";
 
 const TICK_MS = 250;
@@ -44,10 +45,12 @@ export class Traffic {
     this.#replicas = replicas;
   }
 
-  /** Creates the topics, then sends records until {@link stop}. Throws when the topics cannot be created. */
-  async start(): Promise<void> {
+  /** Creates the topics, the schema and the program, or throws. Then it sends records until {@link stop}. */
+  async start(registry: Address): Promise<void> {
     const admin = this.#connect("demo-admin");
-    const wanted = Object.entries(sampleTopics).map(([name, { partitions }]) => ({
+    const wanted = Object.entries({ ...sampleTopics, [REVENUE]: { partitions: 3 } }).map((
+      [name, { partitions }],
+    ) => ({
       name,
       partitions,
       replicationFactor: this.#replicas,
@@ -57,6 +60,7 @@ export class Traffic {
       const isThere = errorCode === ErrorCode.NONE || errorCode === ErrorCode.TOPIC_ALREADY_EXISTS;
       if (!isThere) throw new Error(`topic "${name}" cannot be made: ${errorMessage ?? errorCode}`);
     }
+    await deploySampleProgram(admin, { http: this.#platform.http!, registry, replicas: this.#replicas });
     void this.#keepOn(() => this.#produce());
     for (const group of groups) {
       for (let member = 1; member <= group.members; member++) {

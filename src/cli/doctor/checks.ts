@@ -16,18 +16,20 @@ const SILENT_VOTER_MS = 5_000;
 const MAX_LAG = 1_000;
 /** A node with a few hundred partitions and as many clients has more files open than this. */
 const MIN_OPEN_FILES = 4_096;
+const MAX_NAMED_STRAYS = 10;
 
 export async function findingsOf(
   cluster: Cluster,
   overview: ClusterOverview,
   context: CliContext,
 ): Promise<Finding[]> {
-  const dirs = await describeLogDirs(cluster, null, { storage: true });
+  const dirs = await describeLogDirs(cluster, null, { storage: true, strays: true });
   return [
     ...await brokerFindings(cluster, overview),
     ...controllers(overview),
     partitions(overview),
     ...disks(dirs, overview),
+    ...strays(dirs),
     ...remoteStorage(dirs),
     openFiles(context),
   ];
@@ -113,6 +115,17 @@ function stateOfDisk(
     status: usableBytes < totalBytes * FREE_SHARE ? "wrong" : "ok",
     detail: `${humanBytes(usableBytes)} of ${humanBytes(totalBytes)} are free at ${path}`,
   };
+}
+
+/** A broker never deletes the logs that it has set aside, so they take room until somebody decides. */
+function strays(dirs: readonly LogDirDescription[]): Finding[] {
+  return dirs.flatMap(({ brokerId, path, strays = [] }): Finding[] => {
+    if (strays.length === 0) return [];
+    const more = strays.length > MAX_NAMED_STRAYS ? ` and ${strays.length - MAX_NAMED_STRAYS} more` : "";
+    const names = strays.toSorted().slice(0, MAX_NAMED_STRAYS).join(", ");
+    const detail = `${path} has records that no partition uses, in ${names}${more}`;
+    return [{ status: "note", check: `stray folders of broker ${brokerId}`, detail }];
+  });
 }
 
 /** Nothing without partitions that have remote storage. */

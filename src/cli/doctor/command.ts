@@ -18,7 +18,7 @@ export const doctorCommand = defineCommand({
   options: flags,
   sharedOptions: resultFlags,
   description:
-    message`Looks for common problems: wrong advertised addresses, missing controllers, missing replicas, disks that have failed, are slow or full, clocks that differ, and a low limit of open files. Exits with 1 when it finds one.`,
+    message`Looks for common problems: wrong advertised addresses, missing controllers, missing replicas, disks that have failed, are slow or full, stray folders, clocks that differ, and a low limit of open files. Exits with 1 when it finds one.`,
   examples: [
     ["sluice doctor", "Is everything as it should be?"],
     ["sluice doctor --bundle report.json", "A file to send along with a question"],

@@ -5,6 +5,7 @@ import type { BrokerConfig } from "../../config/broker_config.ts";
 import { formatProperties } from "../../config/properties_file.ts";
 import type { Node } from "../../node/node.ts";
 import type { WatchLimits } from "../../platform/adapters/watchdog.ts";
+import type { LocalRoute } from "../../platform/local_routes.ts";
 import type { ChildProcess, Process } from "../../platform/process.ts";
 import { ProgramHost } from "../../stream/deploy/host.ts";
 import type { RunningProgram } from "../../stream/deploy/keeper.ts";
@@ -19,8 +20,12 @@ const OUTPUT_GRACE_MS = 1_000;
 /** The longest delay of a timer, in milliseconds. */
 const MAX_DELAY_MS = 2_147_483_647;
 
-/** Runs them from now on, until the host is stopped. */
-export function startPrograms(node: Node, config: BrokerConfig, context: CliContext): ProgramHost {
+/** Runs them from now on, until the host is stopped. They reach the brokers of this machine by `routes`. */
+export function startPrograms(
+  node: Node,
+  { config, routes }: { readonly config: BrokerConfig; routes(): readonly LocalRoute[] },
+  context: CliContext,
+): ProgramHost {
   const access = new ProgramAccess(node, config, context);
   const limits: WatchLimits = {
     maxMemoryBytes: config.get("stream.deploy.max.memory.bytes"),
@@ -32,7 +37,7 @@ export function startPrograms(node: Node, config: BrokerConfig, context: CliCont
     openClient: () => node.openClient("sluice-stream-programs"),
     start: async (program, onLine) => {
       const given = await access.of(program.deployedBy);
-      return startProgram(program, given, { limits, onLine }, context);
+      return startProgram(program, given, { limits, routes: routes(), onLine }, context);
     },
   });
 }
@@ -41,14 +46,18 @@ export function startPrograms(node: Node, config: BrokerConfig, context: CliCont
 export function startProgram(
   program: Program,
   access: Access,
-  { limits, onLine }: { readonly limits: WatchLimits; onLine(line: string): void },
+  { limits, routes = [], onLine }: {
+    readonly limits: WatchLimits;
+    readonly routes?: readonly LocalRoute[];
+    onLine(line: string): void;
+  },
   { process, platform: { clock, disk, timers } }: CliContext,
 ): RunningProgram {
   const folder = process.makeTemporaryDirectory("sluice-stream-");
   let child: ChildProcess;
   try {
     const words = writeFiles(folder, program, access, process);
-    child = process.startAgain(words, { [LIMITS_VARIABLE]: JSON.stringify(limits) });
+    child = process.startAgain(words, { [LIMITS_VARIABLE]: JSON.stringify({ ...limits, routes }) });
   } catch (error) {
     disk.remove(folder);
     throw error;

@@ -2,12 +2,14 @@
 
 import { dirname, parse } from "node:path";
 import { messageOf, UsageError } from "../../core/errors.ts";
+import { withLocalRoutes } from "../../platform/local_routes.ts";
 import { isProgramName } from "../../stream/deploy/programs.ts";
 import { RecordFailure } from "../../stream/runtime/failures.ts";
 import { StreamInstance } from "../../stream/runtime/instance.ts";
 import { defaultStreamOptions } from "../../stream/runtime/options.ts";
 import { StateMemoryError } from "../../stream/stores/memory.ts";
 import { topologyOf } from "../../stream/subtopologies.ts";
+import { clientSettings } from "../access.ts";
 import { withCluster } from "../connect.ts";
 import { type CliContext, complain, ExitCode, sayLine } from "../context.ts";
 import { CommandError } from "../exit.ts";
@@ -30,7 +32,10 @@ export async function runStreams(options: StreamRunOptions, context: CliContext)
   const kept = KeptProgram.in(context.process);
   if (kept === null) return await runProgram(options, context, null);
   try {
-    return await runProgram(options, { ...context, process: kept.process }, kept);
+    const platform = withLocalRoutes(context.platform, () => kept.routes);
+    // The file of client configs is removed before the registry needs it. An empty name stands for no file.
+    const settled = { ...options, clientConfig: "", set: [...clientSettings(options, context)] };
+    return await runProgram(settled, { ...context, platform, process: kept.process }, kept);
   } catch (error) {
     kept.tell({ failure: messageOf(error).split("\n")[0]! });
     throw error;

@@ -94,6 +94,8 @@ export interface LogDirDescription {
   readonly isSlow: boolean;
   /** Whether it is cordoned (KIP-1066). */
   readonly isCordoned: boolean;
+  /** On request: the folders with logs that no partition uses. */
+  readonly strays?: readonly string[];
   readonly replicas: readonly ReplicaSize[];
   /** Replicas that are being copied here from other directories of the broker (KIP-113). */
   readonly futures: readonly ReplicaSize[];
@@ -106,13 +108,17 @@ export interface LogDirDescription {
 export async function describeLogDirs(
   cluster: Cluster,
   places: readonly TopicPartition[] | null = null,
-  options: { readonly storage?: boolean } = {},
+  options: { readonly storage?: boolean; readonly strays?: boolean } = {},
 ): Promise<LogDirDescription[]> {
   const brokerIds = [...cluster.brokers.keys()].sort((a, b) => a - b);
   const topics = places && partitionsByTopic(places);
   const perBroker = await Promise.all(brokerIds.map(async (brokerId) => {
     try {
-      return await logDirsOf(cluster, brokerId, { topics, storage: options.storage ?? false });
+      return await logDirsOf(cluster, brokerId, {
+        topics,
+        storage: options.storage ?? false,
+        strays: options.strays ?? false,
+      });
     } catch (error) {
       if (!isConnectionError(error)) throw error;
       cluster.options.logger.debug("a broker did not answer", { broker: brokerId, reason: messageOf(error) });
@@ -178,6 +184,7 @@ async function logDirsOf(
       isOffline: result.errorCode === ErrorCode.KAFKA_STORAGE_ERROR,
       isSlow,
       isCordoned,
+      ...(request.strays && { strays: result.strays ?? [] }),
       replicas: found.filter(({ isFuture }) => !isFuture).map(({ replica }) => replica),
       futures: found.filter(({ isFuture }) => isFuture).map(({ replica }) => replica),
     };

@@ -8,12 +8,17 @@ import { mustSucceed } from "../errors.ts";
 import { callController, type Outcome } from "./call.ts";
 
 /** The types of resources with configs, with Kafka's numbers. */
-export const ResourceType = { TOPIC: 2, BROKER: 4, CLIENT_METRICS: 16, GROUP: 32 } as const;
+export const ResourceType = { TOPIC: 2, BROKER: 4, BROKER_LOGGER: 8, CLIENT_METRICS: 16, GROUP: 32 } as const;
 
 export interface ConfigResource {
   readonly type: number;
   /** Of a broker, its id as text. */
   readonly name: string;
+}
+
+/** Requests about such a resource go to that broker. */
+function isOfOneBroker({ type, name }: ConfigResource): boolean {
+  return type === ResourceType.BROKER_LOGGER || (type === ResourceType.BROKER && name !== "");
 }
 
 /** Where a value comes from, in the order of Kafka's numbers. */
@@ -47,7 +52,7 @@ export async function describeConfigs(
   const request = {
     resources: [{ resourceType: type, resourceName: name, configurationKeys: null }],
   };
-  const response = type === ResourceType.BROKER && name !== ""
+  const response = isOfOneBroker({ type, name })
     ? await cluster.send(Number(name), describeConfigsApi, request)
     : await cluster.sendToAny(describeConfigsApi, request);
   const result = response.results[0] ?? { errorCode: ErrorCode.UNKNOWN_SERVER_ERROR, configs: [] };
@@ -126,7 +131,7 @@ export async function alterConfigs(
     resources: [{ resourceType: type, resourceName: name, configs }],
     validateOnly: false,
   };
-  const response = type === ResourceType.BROKER && name !== "" && options.byController !== true
+  const response = isOfOneBroker({ type, name }) && options.byController !== true
     ? await cluster.send(Number(name), alterConfigsApi, request)
     : await callController(cluster, alterConfigsApi, request);
   const { errorCode = ErrorCode.UNKNOWN_SERVER_ERROR, errorMessage = null } = response.responses[0] ?? {};

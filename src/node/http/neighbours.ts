@@ -40,7 +40,7 @@ export function onlyFromNeighbours(handler: HttpHandler, { key }: Neighbours): H
 export function withNeighbours(
   handler: SentHandler,
   { key, addresses }: Neighbours,
-  { ownId, http }: { readonly ownId: number; readonly http: Pick<Http, "fetch"> },
+  { ownId, http }: { readonly ownId: number; readonly http: Pick<Http, "fetchDirect"> },
 ): SentHandler {
   return async (request, info) => {
     const asked = nodeIn(request.url);
@@ -58,7 +58,7 @@ export function withNeighbours(
     copyHeaders(PASSED_HEADERS, request.headers, headers);
     try {
       const url = `http://${formatAddress(address)}${path}`;
-      const { body, status, headers: answered } = await http.fetch(
+      const { body, status, headers: answered } = await http.fetchDirect(
         new Request(url, { method: request.method, headers }),
       );
       const kept = new Headers();

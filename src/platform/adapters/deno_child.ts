@@ -2,6 +2,7 @@
 
 import type { ChildProcess, ChildSignal } from "../process.ts";
 import { readerOf } from "./child_output.ts";
+import { signalChild } from "./child_signals.ts";
 
 /** Once an upgrade has replaced the file, systems give another path, which leads nowhere. */
 const EXECUTABLE = Deno.execPath();
@@ -30,18 +31,20 @@ export function startDenoAgain(
     hasEnded = true;
     return code;
   });
+  const kill = (signal: ChildSignal) => {
+    try {
+      if (!hasEnded) child.kill(signal);
+    } catch {
+      // It ended a moment ago.
+    }
+  };
+  const endInput = () => void input.close().catch(() => {});
   return {
     pid: child.pid,
     stdout: readerOf(child.stdout),
     stderr: readerOf(child.stderr),
     ended,
     write: (bytes) => input.write(bytes).catch(() => {}),
-    signal(signal: ChildSignal) {
-      try {
-        if (!hasEnded) child.kill(signal);
-      } catch {
-        // It ended a moment ago.
-      }
-    },
+    signal: (signal) => signalChild({ kill, endInput }, signal),
   };
 }

@@ -2,7 +2,7 @@
 
 import type { Http, HttpHandler, HttpRequestInfo, HttpServer, HttpTls } from "../http.ts";
 import type { Address } from "../network.ts";
-import { fetchAnswer, receiveAnswer } from "./http_client.ts";
+import { fetchAnswer, fetchDirect, receiveAnswer } from "./http_client.ts";
 import { networkError, plainHost } from "./network_errors.ts";
 import { systemTimers } from "./system_time.ts";
 
@@ -71,5 +71,6 @@ export const denoHttp: Http = {
     }
   },
   fetch: fetchAnswer,
+  fetchDirect,
   receive: receiveAnswer,
 };

@@ -1,7 +1,7 @@
 /** Sends HTTPS requests that trust further authorities. Each runtime has its own option for that. */
 
 import { rootCertificates } from "node:tls";
-import { httpsRequest } from "./https_request.ts";
+import { directRequest } from "./direct_request.ts";
 
 /** A client keeps its connections, so there is one for each set of authorities. */
 const denoClients = new Map<string, Deno.HttpClient>();
@@ -15,5 +15,5 @@ export function fetchTrusting(request: Request, authorities: string): Promise<Re
   }
   const trusted = [authorities, ...rootCertificates].join("\n");
   if ("Bun" in globalThis) return fetch(request, { redirect: "manual", tls: { ca: trusted } } as RequestInit);
-  return httpsRequest(request, { key: null, chain: null, trusted });
+  return directRequest(request, { key: null, chain: null, trusted });
 }

@@ -9,7 +9,7 @@ import type { Address, Connection, Listener, Network } from "../network.ts";
 import type { Timer } from "../platform.ts";
 import { BadRequestError, Http1Input, type RequestBody, type RequestHead } from "./http1_input.ts";
 import { sendAnswer, type Sending } from "./http1_output.ts";
-import { fetchAnswer, receiveAnswer } from "./http_client.ts";
+import { fetchAnswer, fetchDirect, receiveAnswer } from "./http_client.ts";
 import { systemClock, systemTimers } from "./system_time.ts";
 
 /** The idle timeout of a connection, and the interval of the check. */
@@ -277,6 +277,7 @@ export function http1(network: Network): Http {
       return new Http1Server(listener, handler, tls === undefined ? "http" : "https");
     },
     fetch: fetchAnswer,
+    fetchDirect,
     receive: receiveAnswer,
   };
 }

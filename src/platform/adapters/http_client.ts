@@ -14,13 +14,19 @@ export async function fetchAnswer(
         const { fetchTrusting } = await import("./fetch_trusting.ts");
         return await fetchTrusting(request, credentials.authorities);
       }
-      const { httpsRequest } = await import("./https_request.ts");
-      return await httpsRequest(request, credentials);
+      const { directRequest } = await import("./direct_request.ts");
+      return await directRequest(request, credentials);
     }
     return await fetch(request, { redirect: "manual" });
   } catch (error) {
     throw fetchError(error);
   }
+}
+
+/** {@link Http.fetchDirect} of all runtimes. */
+export async function fetchDirect(request: Request): Promise<Response> {
+  const { directRequest } = await import("./direct_request.ts");
+  return await directRequest(request).catch((error) => Promise.reject(fetchError(error)));
 }
 
 /** {@link Http.receive} of all runtimes. */

@@ -3,8 +3,9 @@
 import { spawn } from "node:child_process";
 import { constants } from "node:os";
 import process from "node:process";
-import type { ChildProcess, ChildSignal } from "../process.ts";
+import type { ChildProcess } from "../process.ts";
 import { readerOf } from "./child_output.ts";
+import { signalChild } from "./child_signals.ts";
 
 /** Where the files of a program that Bun compiled seem to be. */
 const COMPILED = /^(\/\$bunfs\/|[A-Z]:[\\/]~BUN)/;
@@ -46,6 +47,7 @@ export function startNodeAgain(
       new Promise((resolve) => {
         child.stdin.write(bytes, () => resolve());
       }),
-    signal: (signal: ChildSignal) => void child.kill(signal),
+    signal: (signal) =>
+      signalChild({ kill: (one) => child.kill(one), endInput: () => child.stdin.end() }, signal),
   };
 }

@@ -7,7 +7,7 @@ import type { TLSSocket } from "node:tls";
 import { formatAddress } from "../address.ts";
 import type { Http, HttpHandler, HttpServer, HttpTls } from "../http.ts";
 import type { Address } from "../network.ts";
-import { fetchAnswer, receiveAnswer } from "./http_client.ts";
+import { fetchAnswer, fetchDirect, receiveAnswer } from "./http_client.ts";
 import { networkError, plainHost } from "./network_errors.ts";
 import { systemTimers } from "./system_time.ts";
 
@@ -132,5 +132,6 @@ export const nodeHttp: Http = {
     });
   },
   fetch: fetchAnswer,
+  fetchDirect,
   receive: receiveAnswer,
 };

@@ -64,16 +64,19 @@ export class SystemTlsContext implements TlsContext {
   refusal(
     server: Address,
     { peer, distrust }: TlsSession,
-    { checksHost }: TlsClientSide,
+    { checksHost, hosts = [server.host] }: TlsClientSide,
   ): NetworkError | null {
     if (peer === null) return tlsError(server, "the server shows no certificate");
     if (distrust !== null) return tlsError(server, `the server's certificate is not trusted: ${distrust}`);
     if (!checksHost) return null;
     const certificate = new X509Certificate(peer);
-    const { host } = server;
-    const isNamed = isIP(host) === 0 ? certificate.checkHost(host) : certificate.checkIP(host);
-    if (isNamed !== undefined) return null;
+    const isNamed = (host: string) =>
+      (isIP(host) === 0 ? certificate.checkHost(host) : certificate.checkIP(host)) !== undefined;
+    if (hosts.some(isNamed)) return null;
     const names = certificate.subjectAltName ?? certificate.subject.replaceAll("\n", ", ");
-    return tlsError(server, `the server's certificate is not for "${host}", but for ${names}`);
+    return tlsError(
+      server,
+      `the server's certificate is not for "${hosts.join('" or "')}", but for ${names}`,
+    );
   }
 }

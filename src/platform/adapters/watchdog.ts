@@ -58,7 +58,7 @@ setInterval(() => {
   if (bytes > maxMemoryBytes) end("it took " + bytes + " bytes of memory; allowed are " + maxMemoryBytes);
 }, intervalMs);
 const leave = () => {
-  process.kill(process.pid, "SIGTERM");
+  require("node:worker_threads").parentPort.postMessage("stop");
   setTimeout(kill, graceMs);
 };
 const listen = () => fs.read(0, Buffer.alloc(64), 0, 64, null, (error, length) => {
@@ -69,13 +69,16 @@ const listen = () => fs.read(0, Buffer.alloc(64), 0, 64, null, (error, length) =
 listen();
 `;
 
-/** Begins to watch. Before it ends the process it prints a line on standard error: `mark`, then `{"failure": "..."}`. */
-export function watchThisProcess(limits: WatchLimits, mark: string): void {
+/**
+ * Begins to watch. Before it ends the process it prints a line on standard error: `mark`, then `{"failure": "..."}`.
+ * It calls `stop` when standard input has ended; a signal would kill the process on Windows.
+ */
+export function watchThisProcess(limits: WatchLimits, mark: string, stop: () => void): void {
   const beats = new Int32Array(new SharedArrayBuffer(4));
   setInterval(() => Atomics.add(beats, 0, 1), INTERVAL_MS).unref();
   const times = { intervalMs: INTERVAL_MS, graceMs: GRACE_MS, maxSilenceMs: MAX_SILENCE_MS };
   const workerData = { ...limits, ...times, beats, mark };
-  new Worker(WATCH, { eval: true, workerData }).unref();
+  new Worker(WATCH, { eval: true, workerData }).on("message", stop).unref();
   try {
     setPriority(PRIORITY);
     // Where memory runs out, Linux ends this process first.

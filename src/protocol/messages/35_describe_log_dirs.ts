@@ -30,6 +30,8 @@ export const describeLogDirsRequest = message("DescribeLogDirsRequest", {
     }, { nullable: "0+" }),
     /** Our own: requests details about the storage of replicas. */
     storage: bool("2+", { tag: OWN_TAGS }),
+    /** Requests the stray folders of each directory. */
+    strays: bool("2+", { tag: OWN_TAGS + 9 }),
   },
 });
 
@@ -69,6 +71,8 @@ export const describeLogDirsResponse = message("DescribeLogDirsResponse", {
       isCordoned: bool("5+", { default: false }),
       /** Our own: a sync of the disk takes longer than log.dir.slow.ms. */
       isSlow: bool("2+", { tag: OWN_TAGS }),
+      /** On request: the folders with logs that no partition uses. */
+      strays: arrayOf(string, "2+", { optional: true, tag: OWN_TAGS + 9 }),
     }),
     /** Our own: the broker's clock in Unix milliseconds, when `storage` is requested; otherwise 0. */
     clockMs: int64("2+", { tag: OWN_TAGS }),

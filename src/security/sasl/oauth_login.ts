@@ -4,6 +4,7 @@
  */
 
 import { encodeUtf8 } from "../../core/bytes.ts";
+import { pathOfFileUrl } from "../../core/file_url.ts";
 import { savedText } from "../../core/text_file.ts";
 import type { Platform } from "../../platform/platform.ts";
 import type { ClientLogin } from "./client_login.ts";
@@ -75,7 +76,7 @@ function retrieverOf(
   if (unsecured !== undefined) return () => unsignedToken(unsecured, platform.clock.wallMs());
   if (url === null) return null;
   if (url.startsWith("file:")) {
-    const file = decodeURIComponent(new URL(url).pathname);
+    const file = pathOfFileUrl(url);
     return () => savedText(file, platform.disk.readFile(file));
   }
   const id = clientId ?? jaas?.options.get("clientId");

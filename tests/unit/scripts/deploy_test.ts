@@ -6,6 +6,7 @@ import { brokerCommand, type BrokerOptions } from "../../../src/cli/broker/comma
 import { loadSettings } from "../../../src/cli/broker/settings.ts";
 import { parseOptions } from "../../../src/cli/parse.ts";
 import type { BrokerConfig } from "../../../src/config/broker_config.ts";
+import { VERSION } from "../../../src/core/version.ts";
 import { configuredListeners, controllerListener } from "../../../src/node/listeners.ts";
 import { FakeProcess, platformWith } from "../cli/fake_process.ts";
 
@@ -30,6 +31,7 @@ async function configOf(
 }
 
 interface ComposeService {
+  readonly build?: object;
   readonly command: readonly string[];
   readonly environment: Record<string, string>;
   readonly ports: readonly string[];
@@ -40,6 +42,8 @@ Deno.test("compose: every node finds the controllers and is published where it s
     services: Record<string, ComposeService>;
   };
   assert.equal(Object.keys(services).length, 3);
+  // Builds of one tag at the same time fail.
+  assert.equal(Object.values(services).filter(({ build }) => build !== undefined).length, 1);
   for (const [name, service] of Object.entries(services)) {
     const config = await configOf(service.command, service.environment);
     const controller = controllerListener(config, 0);
@@ -66,7 +70,12 @@ interface StatefulSet {
       readonly spec: {
         readonly containers: readonly {
           readonly args: readonly string[];
-          readonly env: readonly { readonly name: string; readonly value: string }[];
+          readonly env: readonly {
+            readonly name: string;
+            readonly value: string;
+            readonly valueFrom?: { readonly fieldRef: { readonly fieldPath: string } };
+          }[];
+          readonly image: string;
         }[];
       };
     };
@@ -78,8 +87,13 @@ Deno.test("kubernetes: each pod is the node of its number, and the first three a
   const set = documents.find(({ kind }) => kind === "StatefulSet") as StatefulSet;
   const [container] = set.spec.template.spec.containers;
   const environment = Object.fromEntries(container!.env.map(({ name, value }) => [name, value]));
+  assert.equal(container!.image, `sluice:${VERSION}`);
+  assert.equal(
+    container!.env.find(({ name }) => name === "NAMESPACE")?.valueFrom?.fieldRef.fieldPath,
+    "metadata.namespace",
+  );
   for (let pod = 0; pod < set.spec.replicas + 1; pod++) {
-    const line = container!.args[0]!.replace("exec sluice ", "")
+    const line = container!.args[0]!.replace("exec sluice ", "").replace("$NAMESPACE", "shop")
       .replace('"${HOSTNAME##*-}"', String(pod)).replace('"$HOSTNAME.', `"sluice-${pod}.`).replaceAll(
         '"',
         "",
@@ -90,7 +104,7 @@ Deno.test("kubernetes: each pod is the node of its number, and the first three a
     const wanted = pod < 3 ? { host: `sluice-${pod}.sluice`, port: 9093 } : null;
     assert.deepEqual(controller.advertised, wanted);
     assert.deepEqual(configuredListeners(config, "broker")[0]!.advertised, {
-      host: `sluice-${pod}.sluice`,
+      host: `sluice-${pod}.sluice.shop.svc`,
       port: 9092,
     });
   }

@@ -13,6 +13,7 @@ function bucketOf(...answers: readonly ((request: Request) => Response)[]) {
   const asked: Request[] = [];
   const http: Http = {
     serve: () => Promise.reject(new Error("nobody listens here")),
+    fetchDirect: () => Promise.reject(new Error("a bucket may be behind a proxy")),
     fetch(request) {
       asked.push(request);
       return Promise.resolve(answers[Math.min(asked.length, answers.length) - 1]!(request));

@@ -2,6 +2,7 @@
 
 import type { BrokerConfig } from "../../../config/broker_config.ts";
 import type { Neighbours } from "../../../node/http/neighbours.ts";
+import type { LocalRoute } from "../../../platform/local_routes.ts";
 import type { Address } from "../../../platform/network.ts";
 import type { Process } from "../../../platform/process.ts";
 import { KeptProcess } from "../../kept_process.ts";
@@ -12,6 +13,8 @@ import { MEMBER_VARIABLE, type MemberPlace, withSettings } from "./member_settin
 export type KeeperWord =
   /** To the first broker: where the HTTP servers of the others are, by node id. */
   | { readonly neighbours: readonly (readonly [number, Address])[] }
+  /** The ways to all brokers of this machine. */
+  | { readonly routes: readonly LocalRoute[] }
   /** The broker must leave its cluster permanently. */
   | "leave";
 
@@ -28,6 +31,8 @@ export class KeptBroker {
   readonly leaving: Promise<void>;
   /** The brokers that this one shares an HTTP port with. */
   readonly neighbours: Neighbours;
+  /** The current ways to the brokers of this machine. */
+  routes: readonly LocalRoute[];
   readonly #place: MemberPlace;
   readonly #addresses = new Map<number, Address>();
   readonly #leaving = Promise.withResolvers<void>();
@@ -43,6 +48,7 @@ export class KeptBroker {
     this.process = kept.process;
     this.core = place.core;
     this.isWanted = place.isWanted;
+    this.routes = place.routes;
     this.#place = place;
     this.leaving = this.#leaving.promise;
     this.neighbours = { key: place.key, addresses: place.core === 1 ? this.#addresses : null };
@@ -59,6 +65,7 @@ export class KeptBroker {
     for await (const line of linesOf(this.process.stdin)) {
       const word = JSON.parse(line) as KeeperWord;
       if (word === "leave") this.#leaving.resolve();
+      else if ("routes" in word) this.routes = word.routes;
       else {
         this.#addresses.clear();
         for (const [id, address] of word.neighbours) this.#addresses.set(id, address);

@@ -9,6 +9,8 @@ import { messageOf } from "../../../core/errors.ts";
 import { uuidFromRandom } from "../../../core/uuid.ts";
 import { configuredListeners, endpointOf } from "../../../node/listeners.ts";
 import { interBrokerListener } from "../../../node/peer_login.ts";
+import { isSameAddress } from "../../../platform/address.ts";
+import type { LocalRoute } from "../../../platform/local_routes.ts";
 import type { Address } from "../../../platform/network.ts";
 import type { CliContext } from "../../context.ts";
 import type { Ready } from "../ready.ts";
@@ -16,8 +18,9 @@ import type { Run } from "../run.ts";
 import { wantedCores } from "./core_count.ts";
 import { Member, shownAddresses } from "./member.ts";
 import { otherCores, removeData } from "./member_data.ts";
-import { firstSettings, httpWish, otherSettings } from "./member_settings.ts";
+import { firstSettings, httpWish, otherSettings, withSettings } from "./member_settings.ts";
 import { Ports } from "./ports.ts";
+import { routesTo } from "./routes.ts";
 
 /** The dependencies for running several brokers. */
 export interface MachineRun extends Run {
@@ -34,6 +37,8 @@ export class Machine {
   readonly #members = new Map<number, Member>();
   /** The ready messages of the brokers, by core. */
   readonly #facts = new Map<number, Ready>();
+  /** The ways to the brokers, by core. */
+  readonly #routes = new Map<number, readonly LocalRoute[]>();
   /** All brokers have been started. Those that failed are tried again. */
   #isStarted = false;
   #isRestarting = false;
@@ -87,6 +92,7 @@ export class Machine {
       await member.leave();
       if (!this.#members.delete(core)) continue;
       this.#facts.delete(core);
+      this.#routes.delete(core);
       this.#introduce();
       try {
         const kept = await removeData(this.#config, core, this.#context.platform.disk);
@@ -147,6 +153,9 @@ export class Machine {
   #add(core: number): Member {
     const { process, platform } = this.#context;
     const { logger } = this.#run;
+    const hostName = process.hostName();
+    /** The config of its current process. */
+    let own = this.#config;
     const member = new Member(core, {
       process,
       platform,
@@ -154,12 +163,17 @@ export class Machine {
       key: this.#key,
       closeTimeoutMs: this.#config.get("log.close.timeout.ms"),
       isWanted: () => core <= wantedCores(this.#config, this.#context),
-      settings: () =>
-        core === 1
+      plan: () => {
+        const settings = core === 1
           ? firstSettings(this.#config, this.#ports)
-          : otherSettings(this.#config, core, { ports: this.#ports, first: this.#firstAddress() }),
+          : otherSettings(this.#config, core, { ports: this.#ports, first: this.#firstAddress() });
+        own = withSettings(this.#config, settings);
+        this.#route(core, routesTo(own, { ready: undefined, hostName }));
+        return { settings, routes: [...this.#routes.values()].flat() };
+      },
       onReady: (facts) => {
         this.#facts.set(core, facts);
+        this.#route(core, routesTo(own, { ready: facts, hostName }));
         this.#introduce();
         this.#keepPorts(core, facts);
         logger.info("a broker serves", { core, node: facts.nodeId, address: shownAddresses(facts) });
@@ -177,6 +191,14 @@ export class Machine {
     }
     const wish = httpWish(this.#config);
     if (core === 1 && wish !== null && http !== null) this.#ports.keep(core, wish, http.port);
+  }
+
+  /** Tells all brokers new ways to one of them. Its earlier ways stay until others replace them. */
+  #route(core: number, routes: readonly LocalRoute[]): void {
+    const isReplaced = (old: LocalRoute) =>
+      routes.some((one) => isSameAddress(one.advertised, old.advertised));
+    this.#routes.set(core, [...routes, ...(this.#routes.get(core) ?? []).filter((old) => !isReplaced(old))]);
+    for (const member of this.#members.values()) member.say({ routes: [...this.#routes.values()].flat() });
   }
 
   /** Sends the HTTP addresses of the others to the first broker. */

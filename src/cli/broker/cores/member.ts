@@ -12,7 +12,7 @@ import { CommandError } from "../../exit.ts";
 import { followLines } from "../../lines.ts";
 import { type Ready, readyIn } from "../ready.ts";
 import { type KeeperWord, LEFT } from "./kept_broker.ts";
-import { MEMBER_VARIABLE, type MemberPlace, type MemberSettings } from "./member_settings.ts";
+import { MEMBER_VARIABLE, type MemberPlace } from "./member_settings.ts";
 
 /** The pauses before a broker that has ended is started again. */
 const BACKOFF = { firstMs: 100, maxMs: 30_000 };
@@ -27,8 +27,8 @@ export interface MemberParts {
   readonly logger: Logger;
   /** The secret that the brokers share. */
   readonly key: string;
-  /** The settings for each start. */
-  settings(): MemberSettings;
+  /** The settings and routes for each start. */
+  plan(): Pick<MemberPlace, "settings" | "routes">;
   /** Whether the configuration wants it now. */
   isWanted(): boolean;
   /** It serves, for the first time or again. */
@@ -153,10 +153,10 @@ export class Member {
 
   /** Runs its process to the end. */
   async #runOnce(): Promise<MemberRun> {
-    const { process, platform: { clock }, logger, settings, isWanted, onReady, key } = this.#parts;
+    const { process, platform: { clock }, logger, plan, isWanted, onReady, key } = this.#parts;
     let place: MemberPlace;
     try {
-      place = { core: this.core, settings: settings(), isWanted: this.#left === null && isWanted(), key };
+      place = { core: this.core, ...plan(), isWanted: this.#left === null && isWanted(), key };
     } catch (error) {
       logger.error("a broker cannot start as it is configured", {
         core: this.core,

@@ -4,6 +4,7 @@ import { BrokerConfig } from "../../../config/broker_config.ts";
 import { httpAddress } from "../../../http/listen.ts";
 import { configuredListeners } from "../../../node/listeners.ts";
 import { formatAddress } from "../../../platform/address.ts";
+import type { LocalRoute } from "../../../platform/local_routes.ts";
 import type { Address } from "../../../platform/network.ts";
 import { directoriesOf, memberDirectory } from "./member_data.ts";
 import type { Ports, PortWish } from "./ports.ts";
@@ -18,6 +19,8 @@ export interface MemberPlace {
   readonly settings: MemberSettings;
   /** Whether the configuration wants it; otherwise it will be asked to leave. */
   readonly isWanted: boolean;
+  /** The ways to the brokers of this machine that are known at its start. */
+  readonly routes: readonly LocalRoute[];
   /** The secret that the brokers share. */
   readonly key: string;
 }

@@ -11,7 +11,7 @@ function firstBroker(key: string) {
     ({ url, headers }) => new Response(`${url} ${headers.get("authorization")} ${headers.get("cookie")}`),
     { key: "secret", addresses: null },
   );
-  const http = { fetch: (request: Request) => Promise.resolve(there(request, { remote })) };
+  const http = { fetchDirect: (request: Request) => Promise.resolve(there(request, { remote })) };
   const neighbours = { key, addresses: new Map([[2, { host: "127.0.0.1", port: 4711 }]]) };
   const answer = withNeighbours(() => new Response("mine"), neighbours, { ownId: 1, http });
   return async (path: string) => {

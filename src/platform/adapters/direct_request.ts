@@ -1,9 +1,10 @@
 /**
- * Sends HTTPS requests with own keys and trusted certificates, which `fetch` does not support on any of the runtimes.
+ * Sends requests with own keys and trusted certificates, or past the proxy of the environment. `fetch` supports neither
+ * on any of the runtimes.
  */
 
-import type { IncomingMessage } from "node:http";
-import { request as send } from "node:https";
+import { Agent, type IncomingMessage, request as httpRequest } from "node:http";
+import { request as httpsRequest } from "node:https";
 import { Readable } from "node:stream";
 import type { HttpCredentials } from "../http.ts";
 
@@ -11,9 +12,9 @@ import type { HttpCredentials } from "../http.ts";
 const WITHOUT_BODY = [204, 205, 304];
 
 /** Sends a request and resolves when the head of the response has arrived. Follows no redirects. */
-export async function httpsRequest(
+export async function directRequest(
   request: Request,
-  { key, chain, trusted }: HttpCredentials,
+  { key, chain, trusted }: HttpCredentials = { key: null, chain: null, trusted: null },
 ): Promise<Response> {
   const body = new Uint8Array(await request.arrayBuffer());
   const options = {
@@ -27,7 +28,10 @@ export async function httpsRequest(
     ...(trusted === null ? {} : { ca: trusted }),
   };
   const answer = await new Promise<IncomingMessage>((resolve, reject) => {
-    send(request.url, options, resolve).on("error", reject).end(body);
+    const sent = request.url.startsWith("https:")
+      ? httpsRequest(request.url, options, resolve)
+      : httpRequest(request.url, { ...options, agent: new Agent() }, resolve);
+    sent.on("error", reject).end(body);
   });
   const status = answer.statusCode ?? 500;
   const headers = new Headers();

@@ -1,0 +1,54 @@
+/** `sluice cluster log-level`: the root logger of brokers (KIP-412). */
+
+import { alterConfigs, describeConfigs, ResourceType } from "../../client/admin/configs.ts";
+import { mustSucceed } from "../../client/errors.ts";
+import { defineCommand } from "../command.ts";
+import { resultFlags, withCluster } from "../connect.ts";
+import { CommandError } from "../exit.ts";
+import { argument, choice, integer, message, option, optional } from "../options.ts";
+import { printResult } from "../output.ts";
+
+const ROOT = "root";
+
+export const logLevelCommand = defineCommand({
+  options: {
+    level: optional(argument(choice(["trace", "debug", "info", "warning", "error"], { metavar: "LEVEL" }))),
+    broker: optional(option("--broker", integer({ metavar: "N", min: 0 }), {
+      description: message`Only this broker (all that run unless set).`,
+    })),
+  },
+  sharedOptions: resultFlags,
+  description:
+    message`Shows the log level of brokers, or sets it until they stop: trace, debug, info, warning or error.`,
+  examples: [
+    ["sluice cluster log-level", "The level of each broker"],
+    ["sluice cluster log-level debug --broker 1", "More messages from one broker"],
+  ],
+  async run(options, context) {
+    const levels = await withCluster(options, context, async (cluster) => {
+      await cluster.refresh([]);
+      const running = [...cluster.brokers.keys()].sort((a, b) => a - b);
+      if (options.broker !== undefined && !running.includes(options.broker)) {
+        throw new CommandError(
+          `broker ${options.broker} does not run; expected one of ${running.join(", ")}`,
+        );
+      }
+      return await Promise.all(
+        (options.broker === undefined ? running : [options.broker]).map(async (broker) => {
+          const resource = { type: ResourceType.BROKER_LOGGER, name: String(broker) };
+          if (options.level !== undefined) {
+            // Kafka calls the level WARN.
+            const change = { name: ROOT, value: options.level.toUpperCase().replace("WARNING", "WARN") };
+            mustSucceed(
+              `set the log level of broker ${broker}`,
+              await alterConfigs(cluster, resource, [change]),
+            );
+          }
+          const root = (await describeConfigs(cluster, resource)).find(({ name }) => name === ROOT);
+          return { broker, level: root?.value?.toLowerCase().replace("warn", "warning") ?? "unknown" };
+        }),
+      );
+    });
+    await printResult(context, levels, { BROKER: (one) => one.broker, LEVEL: (one) => one.level });
+  },
+});

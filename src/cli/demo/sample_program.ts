@@ -1,0 +1,50 @@
+/** The schemas and the stream program of the demo. The program sums up the orders of each city, and writes Avro. */
+
+import type { Cluster } from "../../client/cluster.ts";
+import { formatAddress } from "../../platform/address.ts";
+import type { Http } from "../../platform/http.ts";
+import type { Address } from "../../platform/network.ts";
+import { deployment } from "../../stream/deploy/programs.ts";
+import { createProgramTopics, storePrograms } from "../../stream/deploy/topic.ts";
+
+/** The name of the program, and of the topic that it writes. */
+export const REVENUE = "revenue";
+
+const PROGRAM = `import { stream } from "sluice/stream";
+
+stream("orders")
+  .groupBy((order) => order.city)
+  .aggregate(() => ({ orders: 0, cents: 0 }), (sum, { items }) => ({
+    orders: sum.orders + 1,
+    cents: items.reduce((cents, { price, quantity }) => cents + Math.round(price * 100) * quantity, sum.cents),
+  }))
+  .to("${REVENUE}", { value: "schema" });
+`;
+
+const REVENUE_SCHEMA = {
+  type: "record",
+  name: "Revenue",
+  fields: [{ name: "orders", type: "long" }, { name: "cents", type: "long" }],
+};
+
+/** Registers the schema at the HTTP server of a node, and deploys the program. */
+export async function deploySampleProgram(
+  cluster: Cluster,
+  { http, registry, replicas }: {
+    readonly http: Http;
+    readonly registry: Address;
+    readonly replicas: number;
+  },
+): Promise<void> {
+  const response = await http.fetchDirect(
+    new Request(`http://${formatAddress(registry)}/subjects/${REVENUE}-value/versions`, {
+      method: "POST",
+      headers: { "content-type": "application/json" },
+      body: JSON.stringify({ schema: JSON.stringify(REVENUE_SCHEMA) }),
+    }),
+  );
+  const answer = await response.text();
+  if (!response.ok) throw new Error(`cannot register the sample schema: ${answer}`);
+  await createProgramTopics(cluster, replicas);
+  await storePrograms(cluster, deployment(REVENUE, PROGRAM, { "session-timeout": "6s" }));
+}

@@ -1,0 +1,51 @@
+/** Reads and raises the feature levels of a cluster (KIP-584). */
+
+import { apiVersions } from "../../protocol/messages/18_api_versions.ts";
+import { updateFeatures } from "../../protocol/messages/57_update_features.ts";
+import type { Cluster } from "../cluster.ts";
+import { mustSucceed } from "../errors.ts";
+import { callController } from "./call.ts";
+
+export interface Feature {
+  readonly name: string;
+  /** The finalized level; 0 while the feature is off. */
+  readonly level: number;
+  /** The highest level that all running brokers support. */
+  readonly supportedLevel: number;
+}
+
+/** The features by name. Throws when a broker does not answer. */
+export async function describeFeatures(cluster: Cluster): Promise<Feature[]> {
+  await cluster.refresh([]);
+  const { clientId: clientSoftwareName, softwareVersion: clientSoftwareVersion } = cluster.options;
+  const answers = await Promise.all([...cluster.brokers.keys()].map(async (id) => {
+    const answer = await cluster.send(id, apiVersions, { clientSoftwareName, clientSoftwareVersion });
+    mustSucceed(`describe the features of broker ${id}`, answer);
+    return answer;
+  }));
+  const [newest] = answers.toSorted((a, b) =>
+    Number(b.finalizedFeaturesEpoch) - Number(a.finalizedFeaturesEpoch)
+  );
+  const names = new Set(
+    answers.flatMap(({ supportedFeatures = [] }) => supportedFeatures.map(({ name }) => name)),
+  );
+  return [...names].sort().map((name) => {
+    const named = (one: { readonly name: string }) => one.name === name;
+    return {
+      name,
+      level: newest!.finalizedFeatures?.find(named)?.maxVersionLevel ?? 0,
+      supportedLevel: Math.min(...answers.map((one) => one.supportedFeatures?.find(named)?.maxVersion ?? 0)),
+    };
+  });
+}
+
+/** Raises all of the levels or none. The controller checks them against every registered node. */
+export async function raiseFeatures(
+  cluster: Cluster,
+  levels: ReadonlyMap<string, number>,
+  { validateOnly }: { readonly validateOnly: boolean },
+): Promise<void> {
+  const featureUpdates = [...levels].map(([feature, maxVersionLevel]) => ({ feature, maxVersionLevel }));
+  const response = await callController(cluster, updateFeatures, { featureUpdates, validateOnly });
+  for (const outcome of [response, ...response.results ?? []]) mustSucceed("raise feature levels", outcome);
+}
