@@ -86,7 +86,7 @@ _sluice() {
     2:transaction) words="list describe abort --help" ;;
     2:acl) words="list add remove --help" ;;
     2:quota) words="list add remove --help" ;;
-    2:cluster) words="status quorum reassign disks elect drain remove recover handover balance --help" ;;
+    2:cluster) words="status quorum reassign disks elect drain remove recover handover balance features upgrade log-level --help" ;;
     2:log) words="dump verify --help" ;;
     2:stream) words="run test deploy list logs pause resume remove --help" ;;
     2:context) words="list set use remove --help" ;;
@@ -981,6 +981,54 @@ __sluice_words() {
         -o | --output) words="table json" ;;
         *) case $cur in
           -*) words="--plan --max-moves --throttle --wait -b --bootstrap --timeout --config --command-config --set --ca --user --password-file --cert -o --output --heads -h --help" ;;
+        esac ;;
+      esac ;;
+    "cluster features")
+      case $prev in
+        -b | --bootstrap) : ;;
+        --timeout) : ;;
+        --config | --command-config) : ;;
+        --set) : ;;
+        --ca) : ;;
+        --user) : ;;
+        --password-file) : ;;
+        --cert) : ;;
+        -o | --output) words="table json" ;;
+        *) case $cur in
+          -*) words="-b --bootstrap --timeout --config --command-config --set --ca --user --password-file --cert -o --output --heads -h --help" ;;
+        esac ;;
+      esac ;;
+    "cluster upgrade")
+      case $prev in
+        -b | --bootstrap) : ;;
+        --timeout) : ;;
+        --config | --command-config) : ;;
+        --set) : ;;
+        --ca) : ;;
+        --user) : ;;
+        --password-file) : ;;
+        --cert) : ;;
+        -o | --output) words="table json" ;;
+        *) case $cur in
+          -*) words="--dry-run -b --bootstrap --timeout --config --command-config --set --ca --user --password-file --cert -o --output --heads -h --help" ;;
+          *) : ;;
+        esac ;;
+      esac ;;
+    "cluster log-level")
+      case $prev in
+        --broker) : ;;
+        -b | --bootstrap) : ;;
+        --timeout) : ;;
+        --config | --command-config) : ;;
+        --set) : ;;
+        --ca) : ;;
+        --user) : ;;
+        --password-file) : ;;
+        --cert) : ;;
+        -o | --output) words="table json" ;;
+        *) case $cur in
+          -*) words="--broker -b --bootstrap --timeout --config --command-config --set --ca --user --password-file --cert -o --output --heads -h --help" ;;
+          *) words="trace debug info warning error" ;;
         esac ;;
       esac ;;
     "certificate "*)

@@ -1,14 +1,17 @@
 /**
- * `deno task compile [--with deno|bun] [--target SYSTEM|all] [--output PATH]`: builds the one executable, dist/sluice.
- * `deno compile` comes first. It needs a runtime base that it downloads, and what it builds must work; otherwise
- * Bun's compiler takes its place. `--target all` builds for every system, as dist/sluice-SYSTEM with checksums.
+ * `deno task compile [--with deno|bun] [--target SYSTEM|all] [--output PATH] [--no-trial]`: builds the one executable,
+ * dist/sluice. `deno compile` comes first. It needs a runtime base that it downloads, and what it builds must pass the
+ * trial of every feature; otherwise Bun's compiler takes its place. `--target all` builds for every system, as
+ * dist/sluice-SYSTEM with checksums. Only an executable for this system is tried.
  */
 
 import { createHash } from "node:crypto";
-import { basename, dirname } from "node:path";
+import { basename, dirname, resolve } from "node:path";
+import { messageOf } from "../src/core/errors.ts";
 import { type Ran, root, runProgram } from "./checks/check.ts";
+import { BUNDLE_ADDON, BUNDLE_ENTRY, bundleForDeno } from "./deno_bundle.ts";
 import { BUN_VERSION, bunCommand } from "./runtimes.ts";
-import { tryExecutable } from "./try_executable.ts";
+import { tryFeatures, tryOneRecord } from "./trial/main.ts";
 
 type Compiler = "deno" | "bun";
 
@@ -24,16 +27,34 @@ const TARGETS = {
 
 type Target = keyof typeof TARGETS;
 
+const ENDING = Deno.build.os === "windows" ? ".exe" : "";
+
 interface Build {
   readonly output: string;
   /** The system that runs this script when null. */
   readonly target: Target | null;
 }
 
-function denoCompile({ output, target }: Build): Promise<Ran> {
-  const system = target === null ? [] : ["--target", TARGETS[target].deno];
-  const args = ["compile", "--allow-all", "--no-check", ...system, "--output", output, "main.ts"];
-  return runProgram(Deno.execPath(), args);
+/** The bundle is outside of the repository, where Deno would find package.json and embed all of node_modules. */
+async function denoCompile({ output, target }: Build): Promise<Ran> {
+  const cwd = Deno.makeTempDirSync({ prefix: "sluice-bundle-" });
+  try {
+    await bundleForDeno(cwd, target);
+    const system = target === null ? [] : ["--target", TARGETS[target].deno];
+    const flags = ["--allow-all", "--no-check", "--no-config", "--include", BUNDLE_ADDON, ...system];
+    return await runProgram(Deno.execPath(), ["compile", ...flags, "--output", output, BUNDLE_ENTRY], {
+      cwd,
+    });
+  } catch (error) {
+    return { success: false, output: messageOf(error) };
+  } finally {
+    Deno.removeSync(cwd, { recursive: true });
+  }
+}
+
+/** Why a trial has failed; null when it has passed. */
+function problemOf(trial: Promise<void>): Promise<string | null> {
+  return trial.then(() => null, messageOf);
 }
 
 /**
@@ -60,11 +81,11 @@ function bunBuild({ output, target }: Build, more: readonly string[] = []): Prom
  */
 async function bunCompile(build: Build): Promise<Ran> {
   const folder = Deno.makeTempDirSync({ dir: dirname(build.output), prefix: ".first-build-" });
-  const [first, order] = [`${folder}/sluice`, `${folder}/order`];
+  const [first, order] = [`${folder}/sluice${ENDING}`, `${folder}/order`];
   try {
     const built = await bunBuild({ output: first, target: null });
     if (!built.success) return built;
-    const problem = await tryExecutable(first, { BUN_BYTECODE_ORDER_OUT: order });
+    const problem = await problemOf(tryOneRecord([first], { env: { BUN_BYTECODE_ORDER_OUT: order } }));
     if (problem !== null) return { success: false, output: problem };
     return await bunBuild(build, [`--bytecode-order=${order}`]);
   } finally {
@@ -102,12 +123,11 @@ async function compile(chosen: readonly Compiler[], build: Build): Promise<boole
   for (const compiler of chosen) {
     const start = performance.now();
     const { success, output: printed } = await compilers[compiler](build);
-    // Only this system's own can be tried.
-    const problem = success
-      ? build.target === null ? await tryExecutable(build.output) : null
-      : reason(printed);
+    const isTried = success && build.target === null && !Deno.args.includes("--no-trial");
+    const problem = isTried ? await problemOf(tryFeatures([build.output])) : success ? null : reason(printed);
     if (problem !== null) {
       console.error(`${names[compiler]} did not work: ${problem}`);
+      if (success) Deno.removeSync(build.output);
       if (compiler === chosen.at(-1) && !success) console.error(printed);
       continue;
     }
@@ -147,7 +167,7 @@ if (import.meta.main) {
     console.error(`--target ${target}: wanted all, ${Object.keys(TARGETS).join(", ")}`);
     Deno.exit(2);
   }
-  const output = option("--output") ?? `${root}dist/sluice`;
+  const output = resolve(option("--output") ?? `${root}dist/sluice${ENDING}`);
   Deno.mkdirSync(dirname(output), { recursive: true });
   const chosen: readonly Compiler[] = wanted === undefined ? ["deno", "bun"] : [wanted];
   const isBuilt = target === "all"

@@ -14,7 +14,7 @@ log.dirs=/var/lib/sluice
 listeners=PLAINTEXT://127.0.0.1:9092
 `;
 
-const control = (architecture: string) =>
+const control = (architecture: string, runtime: string) =>
   `Package: sluice
 Version: ${VERSION}
 Architecture: ${architecture}
@@ -24,7 +24,7 @@ Priority: optional
 Depends: adduser, init-system-helpers, libc6
 Description: Kafka-compatible message broker and its tools
  One program that serves Apache Kafka's protocol, and the commands to produce,
- consume and look after it.
+ consume and look after it. Its runtime is ${runtime}.
 `;
 
 /** Writes a file of the package, and the directories above it. */
@@ -37,10 +37,13 @@ function put(stage: string, path: string, content: string | Uint8Array, mode = 0
 
 if (import.meta.main) {
   const architecture = ARCHITECTURES[Deno.build.arch] ?? Deno.build.arch;
+  const { output: version } = await runProgram(`${root}dist/sluice`, ["--version", "--verbose"]);
+  const runtime = /^runtime: (\S+ \S+)/m.exec(version)?.[1];
+  if (runtime === undefined) throw new Error(`dist/sluice does not name its runtime: ${version}`);
   const stage = Deno.makeTempDirSync({ prefix: "sluice-deb-" });
   Deno.chmodSync(stage, 0o755);
   try {
-    put(stage, "DEBIAN/control", control(architecture));
+    put(stage, "DEBIAN/control", control(architecture, runtime));
     put(stage, "DEBIAN/conffiles", "/etc/sluice/server.properties\n");
     for (const script of ["postinst", "prerm", "postrm"]) {
       put(stage, `DEBIAN/${script}`, Deno.readFileSync(`${root}scripts/deploy/debian/${script}`), 0o755);

@@ -94,9 +94,15 @@ const BUSY = /^tests\/(fuzz|golden|simulation|unit)\//;
 const OF_SOURCES = ["cli", "crash", "http", "log_directories", "produce", "protocol", "tail"]
   .map((name) => `tests/integration/${name}_test.ts`);
 
-/** Builds the executable; its path, or null when that fails. */
+/** Builds the executable that releases have, and runs its trial; its path, or null when that fails. */
 async function compile(): Promise<string | null> {
-  const { success, output } = await runProgram(Deno.execPath(), ["run", "-A", "scripts/compile.ts"]);
+  const { success, output } = await runProgram(Deno.execPath(), [
+    "run",
+    "-A",
+    "scripts/compile.ts",
+    "--with",
+    "bun",
+  ]);
   if (success) return `${root}dist/sluice`;
   console.error(output);
   return null;

@@ -10,3 +10,17 @@ jobs:
         with:
           node-version: 22
       - run: .ci/run
+  # The gate runs Deno's bundle without compiling it. A compiled one is kept only when it passes the trial.
+  deno-compile:
+    strategy:
+      fail-fast: false
+      matrix:
+        runner: [ubuntu-latest, macos-latest, windows-latest]
+    runs-on: ${{ matrix.runner }}
+    timeout-minutes: 20
+    steps:
+      - uses: actions/checkout@v4
+      - uses: actions/setup-node@v4
+        with:
+          node-version: 22
+      - run: npx -y deno@2.9.6 task compile --with deno

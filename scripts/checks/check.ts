@@ -1,6 +1,7 @@
 /** What the gate runs: a check finds problems; each problem says where, and the check says how to fix them. */
 
 import { relative } from "node:path";
+import { fileURLToPath } from "node:url";
 
 /** Something that the gate refuses. */
 export interface Problem {
@@ -24,7 +25,7 @@ export interface Check {
 }
 
 /** The root of the repository, with a slash at the end. */
-export const root = new URL("../../", import.meta.url).pathname;
+export const root = fileURLToPath(new URL("../../", import.meta.url));
 
 /** What a program printed, both streams together, and whether it ended well. */
 export interface Ran {
@@ -32,11 +33,15 @@ export interface Ran {
   readonly output: string;
 }
 
-/** Runs a program in the root of the repository and gathers what it prints. */
-export async function runProgram(command: string, args: readonly string[]): Promise<Ran> {
+/** Runs a program in the root of the repository, unless told, and gathers what it prints. */
+export async function runProgram(
+  command: string,
+  args: readonly string[],
+  { cwd = root } = {},
+): Promise<Ran> {
   const child = new Deno.Command(command, {
     args: [...args],
-    cwd: root,
+    cwd,
     stdout: "piped",
     stderr: "piped",
     env: { NO_COLOR: "1" },

@@ -44,7 +44,10 @@ async function runGroup(group: Group, { path, rest }: Route, context: CliContext
     return word === undefined ? ExitCode.WRONG_USAGE : ExitCode.DONE;
   }
   if (path.length === 1 && (word === "version" || word === "--version" || word === "-V")) {
-    await print(context, `sluice ${VERSION}\n`);
+    await print(
+      context,
+      `sluice ${VERSION}\n${rest.includes("--verbose") ? `runtime: ${context.process.runtime}\n` : ""}`,
+    );
     return ExitCode.DONE;
   }
   if (word.startsWith("-")) {

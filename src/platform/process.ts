@@ -73,6 +73,8 @@ export interface Process {
   /** What the user typed after the program's name. */
   readonly args: readonly string[];
   readonly pid: number;
+  /** The runtime and the system, such as `Bun 1.4.5 on linux-x64`. */
+  readonly runtime: string;
   readonly stdin: InputStream;
   readonly stdout: OutputStream;
   readonly stderr: OutputStream;

@@ -7,7 +7,7 @@ import npm from "../../package.json" with { type: "json" };
 import { bootstrapOf, startBroker } from "../harness/broker.ts";
 import { patientKafkaJs } from "../harness/patient_clients.ts";
 
-const sluice = new URL(`../../${npm.bin.sluice}`, import.meta.url).pathname;
+const sluice = new URL(`../../${npm.bin["npm/sluice"]}`, import.meta.url).pathname;
 
 Deno.test("the oldest Node serves a login, a transaction and a consumer group", async () => {
   await using broker = await startBroker({

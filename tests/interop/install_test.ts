@@ -5,8 +5,9 @@
 
 import assert from "node:assert/strict";
 import { temporaryDirectory } from "../harness/broker.ts";
+import { tryFeatures, tryOneRecord } from "../../scripts/trial/main.ts";
 import { exists } from "../../scripts/checks/check.ts";
-import { bunCommand, denoPath, hasProgram } from "../../scripts/runtimes.ts";
+import { bunCommand, denoPath, hasProgram, oldestNodeCommand } from "../../scripts/runtimes.ts";
 
 const root = new URL("../../", import.meta.url).pathname;
 
@@ -44,33 +45,9 @@ async function cloneIn(place: Place): Promise<string> {
   return clone;
 }
 
-/** Starts a broker with the command, stores a record and reads it. */
-async function assertWorks(command: readonly [string, ...string[]], place: Place): Promise<void> {
-  const [program, ...before] = command;
-  const broker = new Deno.Command(program, {
-    args: [...before, "broker", "--listen", "127.0.0.1:0", "--http", "off"],
-    ...place,
-    stdin: "null",
-    stdout: "piped",
-    stderr: "null",
-  }).spawn();
-  try {
-    let said = "";
-    for await (const chunk of broker.stdout.pipeThrough(new TextDecoderStream())) {
-      said += chunk;
-      if (said.includes("\n")) break;
-    }
-    const address = /serves on (\S+)/.exec(said)?.[1];
-    assert(address, said);
-    await Deno.writeTextFile(`${place.cwd}/lines`, "hello\n");
-    await run([...command, "produce", "greetings", "-b", address, "-f", "lines"], place);
-    const read = ["consume", "greetings", "-b", address, "--from", "start", "--exit"];
-    assert.equal(await run([...command, ...read], place), "hello\n");
-    assert.match(await run([...command, "help", "limits"], place), /^Limits\n/);
-  } finally {
-    broker.kill("SIGTERM");
-    await broker.status;
-  }
+/** The path of the oldest Node that the package is for. */
+async function oldestNode(place: Place): Promise<string> {
+  return (await run([...oldestNodeCommand(), "--print", "process.execPath"], place)).trim();
 }
 
 /** Packs the sources as npm publishes them, and returns the file. */
@@ -83,7 +60,12 @@ async function packIn(place: Place): Promise<string> {
 Deno.test("install: npm takes a packed file, and its sources are translated once", async () => {
   const place = emptyPlace();
   await run(["npm", "install", "--global", await packIn(place)], place);
-  await assertWorks(["sluice"], place);
+  assert.match(
+    Deno.realPathSync(`${place.cwd}/npm/bin/sluice`),
+    /\/sluice\.js$/,
+    "Windows needs a plain first line",
+  );
+  await tryFeatures([await oldestNode(place), `${place.cwd}/npm/bin/sluice`]);
 
   const installed = `${place.cwd}/npm/lib/node_modules/sluice`;
   const bundles = `${installed}/node_modules/.cache/sluice`;
@@ -154,15 +136,22 @@ Deno.test("install: npm takes a git URL, and needs the checkout no more", async 
   const clone = await cloneIn(place);
   await run(["npm", "install", "--global", `git+file://${clone}`], place);
   await Deno.remove(clone, { recursive: true });
-  await assertWorks(["sluice"], place);
+  await tryFeatures([`${place.cwd}/npm/bin/sluice`]);
 });
 
-Deno.test("install: Bun takes a git URL, and needs the checkout no more", async () => {
+Deno.test("install: Bun takes a git URL, and needs neither the checkout nor Node", async () => {
   const place = emptyPlace();
   const clone = await cloneIn(place);
   await run([...bunCommand(), "add", "--global", `git+file://${clone}`], place);
   await Deno.remove(clone, { recursive: true });
-  await assertWorks(["sluice"], place);
+  const sluice = `${place.cwd}/bun/bin/sluice`;
+  await tryOneRecord([sluice], {});
+
+  const bun = await run([...bunCommand(), "--print", "process.execPath"], place);
+  Deno.symlinkSync(bun.trim(), `${place.cwd}/bun/bin/bun`);
+  const env = { PATH: `${place.cwd}/bun/bin` };
+  assert.match(await run([sluice, "--version", "--verbose"], { ...place, env }), /^sluice .*\nruntime: Bun /);
+  await tryFeatures([sluice], { env });
 });
 
 Deno.test("install: npx runs a git URL without installing it", async () => {
@@ -176,7 +165,7 @@ Deno.test("install: the files that an image is built from are enough to compile"
   const left = Deno.readTextFileSync(`${root}scripts/deploy/Dockerfile.dockerignore`).trim().split("\n");
   const clone = await cloneIn(place);
   for (const path of left) await Deno.remove(`${clone}/${path}`, { recursive: true }).catch(() => {});
-  const task = ["task", "compile", "--output", `${place.cwd}/sluice`];
+  const task = ["task", "compile", "--no-trial", "--output", `${place.cwd}/sluice`];
   await run([denoPath(), ...task], { ...place, cwd: clone });
   assert.match(await run([`${place.cwd}/sluice`, "--version"], place), /^sluice \d/);
 });
@@ -190,6 +179,7 @@ Deno.test({
   const file = await run([denoPath(), "run", "-A", "scripts/package_deb.ts"], { ...place, cwd: root });
   await run(["dpkg-deb", "--extract", file.trim(), "package"], place);
   assert.match(await run([`${place.cwd}/package/usr/bin/sluice`, "--version"], place), /^sluice \d/);
+  assert.match(await run(["dpkg-deb", "--field", file.trim(), "Description"], place), /runtime is Bun \d/);
   const unit = Deno.readTextFileSync(`${place.cwd}/package/usr/lib/systemd/system/sluice.service`);
   const settings = /--config (\S+)/.exec(unit)?.[1];
   assert.match(Deno.readTextFileSync(`${place.cwd}/package${settings}`), /^log\.dirs=/m);

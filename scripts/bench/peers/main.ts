@@ -71,7 +71,13 @@ async function ourPeers(): Promise<OurPeers> {
   const executable = option("executable");
   if (form === "executable" && executable === undefined) {
     console.log("compiling dist/sluice");
-    const { success, output } = await runProgram(Deno.execPath(), ["run", "-A", "scripts/compile.ts"]);
+    const { success, output } = await runProgram(Deno.execPath(), [
+      "run",
+      "-A",
+      "scripts/compile.ts",
+      "--with",
+      "bun",
+    ]);
     if (!success) throw new Error(output);
   }
   const options = executable === undefined ? { form } : { form, executable };

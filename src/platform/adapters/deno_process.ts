@@ -9,6 +9,7 @@ import { diskError } from "./disk_errors.ts";
 import { writeOwnFile } from "./own_file.ts";
 import { showInPager } from "./pager.ts";
 import { cpuUsed, memoryOf } from "./process_usage.ts";
+import { runtimeDescription } from "./runtime_name.ts";
 import { tellReady } from "./service_manager.ts";
 
 const isTyped = Deno.stdin.isTerminal();
@@ -101,6 +102,7 @@ export function denoProcess(): Process {
       return () => Deno.removeSignalListener(signal, handler);
     },
     onUncaught,
+    runtime: runtimeDescription(),
     startAgain: startDenoAgain,
     processors: availableParallelism,
     showInPager,

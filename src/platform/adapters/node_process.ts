@@ -14,6 +14,7 @@ import { ReadableSource } from "./readable_source.ts";
 import { writeOwnFile } from "./own_file.ts";
 import { showInPager } from "./pager.ts";
 import { cpuUsed, memoryOf } from "./process_usage.ts";
+import { runtimeDescription } from "./runtime_name.ts";
 import { tellReady } from "./service_manager.ts";
 
 /** Standard input, which is opened with the first read: it would keep the process alive. */
@@ -106,6 +107,7 @@ export function nodeProcess(): Process {
       process.on("uncaughtException", handler);
       process.on("unhandledRejection", handler);
     },
+    runtime: runtimeDescription(),
     startAgain: startNodeAgain,
     processors: availableParallelism,
     showInPager,

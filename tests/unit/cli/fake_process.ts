@@ -137,6 +137,8 @@ export class FakeProcess implements Process {
     return 2;
   }
 
+  readonly runtime = "Fake 1.0 on test";
+
   /** What was shown page by page. */
   paged = "";
 

@@ -1,0 +1,173 @@
+/**
+ * One short use of each feature. A build can lose any of them without a compiler noticing: they load their code late,
+ * start processes or threads, or need something of the runtime.
+ */
+
+import assert from "node:assert/strict";
+import { get } from "node:http";
+import { pathToFileURL } from "node:url";
+import { eventually, type Session } from "./session.ts";
+
+/** A broker without TLS that most features share. It has a folder as its store, and runs deployed programs. */
+export interface Bench {
+  readonly session: Session;
+  /** Runs a command against the broker. */
+  run(line: string, input?: string): Promise<string>;
+  readonly bootstrap: string;
+  readonly httpUrl: string;
+}
+
+export function benchFlags({ folder }: Session): string {
+  const settings = [
+    `remote.storage.url=${pathToFileURL(`${folder}/store`)}`,
+    "remote.log.manager.task.interval.ms=200",
+    "log.retention.check.interval.ms=200",
+    "log.initial.task.delay.ms=0",
+    "stream.deploy.enable=true",
+  ];
+  return `--data-dir data --http 127.0.0.1:0 --set ${settings.join(" --set ")}`;
+}
+
+/** The body of a page. `fetch` would ask the proxy of the environment. */
+function page(url: string): Promise<string> {
+  return new Promise((resolve, reject) => {
+    get(url, { agent: false, headers: { accept: "text/html,*/*" } }, async (response) => {
+      const text = (await response.setEncoding("utf8").toArray()).join("");
+      if (response.statusCode === 200) resolve(text);
+      else reject(new Error(`${url} answered ${response.statusCode}: ${text}`));
+    }).on("error", reject);
+  });
+}
+
+async function codecs({ run }: Bench): Promise<void> {
+  const lineOf = (codec: string) => `${`${codec} `.repeat(100)}\n`;
+  const names = ["none", "gzip", "snappy", "lz4", "zstd"];
+  for (const codec of names) await run(`produce codecs -z ${codec}`, lineOf(codec));
+  assert.equal(await run("consume codecs --from start --exit"), names.map(lineOf).join(""));
+}
+
+async function groupAndTransaction({ run }: Bench): Promise<void> {
+  await run("produce bills --transaction", "one\ntwo\n");
+  assert.equal(await run("consume bills --group billing --committed --from start -n 1"), "one\n");
+  assert.equal(await run("consume bills --group billing --committed -n 1"), "two\n");
+}
+
+const SCHEMAS = {
+  "order.avsc": '{"type":"record","name":"Order","fields":[{"name":"id","type":"int"}]}',
+  "order.json":
+    '{"type":"object","properties":{"id":{"type":"integer"},"code":{"type":"string","pattern":"^a+$"}}}',
+  "order.proto": 'syntax = "proto3"; message Order { int32 id = 1; }',
+};
+
+async function registry({ session, run }: Bench): Promise<void> {
+  const topics = Object.keys(SCHEMAS);
+  await run(
+    `topic create ${
+      topics.join(" ")
+    } -c confluent.value.schema.validation=true -c schema.data.validation=true`,
+  );
+  for (const [name, text] of Object.entries(SCHEMAS)) {
+    session.write(name, text);
+    await run(`produce ${name} --schema ${name}`, '{"id":7}\n');
+  }
+  assert.equal(await run(`consume ${topics.join(" ")} --from start --exit`), '{"id":7}\n'.repeat(3));
+  session.write("next.proto", SCHEMAS["order.proto"].replace("}", "string note = 2; }"));
+  await run("schema check order.proto-value next.proto");
+}
+
+async function folderAsStore({ session, run }: Bench): Promise<void> {
+  await run("topic create old -c remote.storage.enable=true -c segment.ms=100 -c local.retention.ms=100");
+  await run("produce old", "stored\n");
+  await eventually(() =>
+    assert.throws(() => Deno.statSync(`${session.folder}/data/old-0/${"0".repeat(20)}.log`))
+  );
+  assert.equal(await run("consume old --from start --exit"), "stored\n");
+}
+
+/** The bucket is a server of the trial that refuses everything. Only the signature of its first request counts. */
+async function bucketCredentials({ session }: Bench): Promise<void> {
+  const signatures: (string | null)[] = [];
+  await using bucket = Deno.serve({ hostname: "127.0.0.1", port: 0, onListen() {} }, ({ headers }) => {
+    signatures.push(headers.get("authorization"));
+    return new Response("<Error><Code>AccessDenied</Code></Error>", { status: 403 });
+  });
+  const env = {
+    AWS_ENDPOINT_URL: `http://127.0.0.1:${bucket.addr.port}`,
+    AWS_CONFIG_FILE: session.write("aws/config", "[default]\nregion = eu-west-1\n"),
+    AWS_SHARED_CREDENTIALS_FILE: session.write(
+      "aws/credentials",
+      "[default]\naws_access_key_id = TRIAL\naws_secret_access_key = x\n",
+    ),
+  };
+  await assert.rejects(session.run("log verify s3://archive/trial", { env }), /AccessDenied/);
+  assert.match(signatures[0] ?? "", /Credential=TRIAL\//);
+}
+
+async function dashboardAndManual({ session, httpUrl }: Bench): Promise<void> {
+  const script = /<script[^>]* src="([^"]+)"/.exec(await page(`${httpUrl}/`))?.[1];
+  assert(script, "the dashboard has no script");
+  assert(
+    (await page(new URL(script, httpUrl).href)).length > 10_000,
+    "the script of the dashboard is too short",
+  );
+  assert.match(await page(`${httpUrl}/metrics`), /^sluice_/m);
+  assert.match(await page(`${httpUrl}/openapi.json`), /"\/topics"/);
+  assert.match(await session.run("help limits"), /^Limits\n/);
+  assert.match(await session.run("completions bash"), /complete /);
+}
+
+const PROGRAM = `import { stream } from "sluice/stream";
+import { split } from "words";
+import { normalized } from "./normalized";
+
+stream("lines", { value: "text" }).flatMapValues(split).groupBy(normalized).count().to("counts");
+`;
+
+async function streamProgram({ session, run, bootstrap }: Bench): Promise<void> {
+  session.write("node_modules/words/package.json", '{ "name": "words", "main": "lib/words.js" }');
+  session.write("node_modules/words/lib/words.js", 'exports.split = (line) => line.split(" ");');
+  session.write("normalized.ts", "export const normalized = (word: string): string => word.toLowerCase();");
+  session.write("count.ts", PROGRAM);
+  const tested = await session.run("stream test count.ts --format %k=%v", { input: '{"value":"To to"}\n' });
+  assert.equal(tested, "to=1\nto=2\n");
+
+  await run("topic create lines counts");
+  await run("produce lines", "Be\n");
+  const counts = (count: number) => run(`consume counts --from start --committed -n ${count} --format %k=%v`);
+  const running = session.start(`stream run count.ts -b ${bootstrap}`);
+  // A program that has failed explains why there are no counts.
+  assert.equal(await counts(1).finally(() => running.stop()), "be=1\n");
+  // The deployed program has the same name, so it goes on with the same state.
+  await run("stream deploy count.ts");
+  await run("produce lines", "be\n");
+  assert.equal(await counts(2), "be=1\nbe=2\n");
+}
+
+async function coresWithTlsAndLogin({ session }: Bench): Promise<void> {
+  await session.run("certificate 127.0.0.1");
+  session.write("users.txt", "ann:secret\n");
+  const flags = "--cores 2 --tls certificates/127.0.0.1.pem --users users.txt --ephemeral --http off";
+  const broker = await session.startBroker(flags);
+  assert.deepEqual(broker.ready.nodes, [1, 2]);
+  const run = (line: string, { input = "", password = "secret" } = {}) =>
+    session.run(`${line} -b ${broker.bootstrap} --ca certificates/ca.pem --user ann --timeout 60s`, {
+      input,
+      env: { SLUICE_PASSWORD: password },
+    });
+  await run("topic create safe --replication-factor 2 -c min.insync.replicas=2");
+  await run("produce safe", { input: "copied\n" });
+  assert.equal(await run("consume safe --from start -n 1"), "copied\n");
+  await assert.rejects(run("topic list", { password: "wrong" }), /password|authentication/i);
+  await broker.stop();
+}
+
+export const FEATURES: Readonly<Record<string, (bench: Bench) => Promise<void>>> = {
+  "records with each codec": codecs,
+  "a group and a transaction": groupAndTransaction,
+  "Avro, JSON Schema and Protobuf": registry,
+  "a folder as store": folderAsStore,
+  "credentials for S3": bucketCredentials,
+  "the dashboard and the manual": dashboardAndManual,
+  "a stream program with a package": streamProgram,
+  "two cores with TLS and a login": coresWithTlsAndLogin,
+};

@@ -1,0 +1,74 @@
+/** What a release is made with: Deno's bundle, the trial that decides about a build, and the install script. */
+
+import assert from "node:assert/strict";
+import { createHash } from "node:crypto";
+import { root, runProgram } from "../../scripts/checks/check.ts";
+import { BUNDLE_ENTRY, bundleForDeno } from "../../scripts/deno_bundle.ts";
+import { denoPath } from "../../scripts/runtimes.ts";
+import { tryFeatures } from "../../scripts/trial/main.ts";
+import { temporaryDirectory } from "../harness/broker.ts";
+import { sluiceProgram } from "../harness/sluice_command.ts";
+
+Deno.test("the bundle for deno compile passes the trial without any package", async () => {
+  const folder = temporaryDirectory();
+  await bundleForDeno(folder);
+  await tryFeatures([
+    denoPath(),
+    "run",
+    "-A",
+    "--no-config",
+    "--no-npm",
+    "--no-remote",
+    `${folder}/${BUNDLE_ENTRY}`,
+  ]);
+});
+
+Deno.test("the trial names the feature that a build lacks", async () => {
+  const script = 'case "$*" in *snappy*) echo "no such codec" >&2; exit 1;; esac; exec "$@"';
+  await assert.rejects(
+    tryFeatures(["sh", "-c", script, "-", ...sluiceProgram()]),
+    /^Error: records with each codec: sluice produce codecs -z snappy .* ended with 1: no such codec$/,
+  );
+});
+
+Deno.test("the install script installs only a file whose checksum is right", async () => {
+  const name = `sluice-${Deno.build.os}-${Deno.build.arch === "aarch64" ? "arm64" : "x64"}`;
+  const program = (version: string) => `#!/bin/sh\necho sluice ${version}\n`;
+  const sum = createHash("sha256").update(program("1.0.0")).digest("hex");
+  const files = new Map([[name, program("1.0.0")], [
+    "SHA256SUMS",
+    `${"0".repeat(64)}  ${name}.exe\n${sum}  ${name}\n`,
+  ]]);
+  await using server = Deno.serve({ hostname: "127.0.0.1", port: 0, onListen() {} }, ({ url }) => {
+    const file = files.get(new URL(url).pathname.replace("/v1/", ""));
+    return new Response(file, { status: file === undefined ? 404 : 200 });
+  });
+  const folder = `${temporaryDirectory()}/my programs`;
+  const install = () =>
+    runProgram("env", [
+      "no_proxy=*",
+      "sh",
+      `${root}scripts/install.sh`,
+      `http://127.0.0.1:${server.addr.port}/v1/`,
+      folder,
+    ]);
+  assert.deepEqual(await install(), {
+    success: true,
+    output: `installed sluice 1.0.0 as ${folder}/sluice\nadd ${folder} to your PATH`,
+  });
+
+  for (
+    const [damage, reason] of [
+      [() => files.set(name, program("6.6.6")), /invalid checksum \w+ of sluice-/],
+      [() => files.delete(name), /cannot download http:.*\/v1\/sluice-/],
+      [() => files.set("SHA256SUMS", ""), /has no checksum for sluice-/],
+    ] as const
+  ) {
+    damage();
+    const { success, output } = await install();
+    assert.match(output, reason);
+    assert.equal(success, false);
+    assert.deepEqual(Array.from(Deno.readDirSync(folder), ({ name }) => name), ["sluice"]);
+    assert.equal((await runProgram(`${folder}/sluice`, [])).output, "sluice 1.0.0");
+  }
+});
