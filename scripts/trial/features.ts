@@ -4,8 +4,8 @@
  */
 
 import assert from "node:assert/strict";
-import { get } from "node:http";
 import { pathToFileURL } from "node:url";
+import { fetchDirect } from "../../src/platform/adapters/http_client.ts";
 import { eventually, type Session } from "./session.ts";
 
 /** A broker without TLS that most features share. It has a folder as its store, and runs deployed programs. */
@@ -28,15 +28,12 @@ export function benchFlags({ folder }: Session): string {
   return `--data-dir data --http 127.0.0.1:0 --set ${settings.join(" --set ")}`;
 }
 
-/** The body of a page. `fetch` would ask the proxy of the environment. */
-function page(url: string): Promise<string> {
-  return new Promise((resolve, reject) => {
-    get(url, { agent: false, headers: { accept: "text/html,*/*" } }, async (response) => {
-      const text = (await response.setEncoding("utf8").toArray()).join("");
-      if (response.statusCode === 200) resolve(text);
-      else reject(new Error(`${url} answered ${response.statusCode}: ${text}`));
-    }).on("error", reject);
-  });
+/** The body of a page. */
+async function page(url: string): Promise<string> {
+  const response = await fetchDirect(new Request(url, { headers: { accept: "text/html,*/*" } }));
+  const text = await response.text();
+  assert(response.ok, `${url} answered ${response.status}: ${text}`);
+  return text;
 }
 
 async function codecs({ run }: Bench): Promise<void> {

@@ -104,6 +104,19 @@ export function controllerListener(
   return { name, protocol, address: { host, port: rememberedPort }, advertised: null, isChosen: true };
 }
 
+/** The addresses by which the peers know a running controller: its own endpoint, and that in the list of voters. */
+export function controllerAddresses(
+  config: BrokerConfig,
+  { nodeId, bound, hostName }: {
+    readonly nodeId: number;
+    readonly bound: Address;
+    readonly hostName: string;
+  },
+): Address[] {
+  const listed = quorumVoters(config).filter(({ id }) => id === nodeId).flatMap(({ endpoints }) => endpoints);
+  return [endpointOf(controllerListener(config, bound.port), bound, hostName), ...listed];
+}
+
 /** Binds the controller's listener. When its port was chosen by chance and is taken by now, another will do. */
 export function bindController(
   server: Server,

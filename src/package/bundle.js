@@ -11,11 +11,8 @@ import { fileURLToPath } from "node:url";
 
 const root = fileURLToPath(new URL("../../", import.meta.url));
 
-/** What is imported from outside of the sources. */
-const ENTRIES = ["main.ts", "src/package/start_broker.ts", "src/stream/index.ts"];
-
-/** How many bundles stay in a cache. A broker that still runs may load more of an older one. */
-const KEPT_BUNDLES = 3;
+/** How many bundles stay in a cache: three of each entry. A broker that still runs may load more of an older one. */
+const KEPT_BUNDLES = 9;
 
 function caches() {
   const { XDG_CACHE_HOME, LOCALAPPDATA } = process.env;
@@ -27,8 +24,8 @@ function caches() {
  * Differs when any source was written anew. Package managers and archives set times of modification as they like, so
  * the time of change counts, which only the system sets.
  */
-function version() {
-  const seen = [];
+function version(source) {
+  const seen = [source];
   const look = (path) => {
     const { size, ctimeMs } = fs.statSync(path);
     seen.push(path, size, ctimeMs);
@@ -63,22 +60,24 @@ function removeOld(cache) {
 }
 
 /** Makes a bundle, unless another process is faster; whether there is one then. */
-async function make(folder) {
+async function make(folder, source) {
   let unfinished = null;
   try {
     fs.mkdirSync(dirname(folder), { recursive: true });
     unfinished = fs.mkdtempSync(`${folder}-`);
     // mkdtemp lets only its own user in.
     fs.chmodSync(unfinished, 0o755);
+    // Minifying saves memory in a broker that runs for long. A test would wait for it.
+    const minify = source === "main.ts";
     const { build } = await import("rolldown");
     await build({
       cwd: root,
-      input: Object.fromEntries(ENTRIES.map((source) => [source, join(root, source)])),
+      input: { [source]: join(root, source) },
       platform: "node",
       tsconfig: false,
       moduleTypes: { ".md": "text" },
       logLevel: "silent",
-      output: { dir: unfinished, entryFileNames: "[name].mjs", chunkFileNames: "[hash].mjs", minify: true },
+      output: { dir: unfinished, entryFileNames: "[name].mjs", chunkFileNames: "[hash].mjs", minify },
     });
     fs.renameSync(unfinished, folder);
     removeOld(dirname(folder));
@@ -88,11 +87,11 @@ async function make(folder) {
   return isTrusted(folder);
 }
 
-/** The folder of the bundle, in which `main.ts` is `main.ts.mjs`; null where none can be made or kept. */
-export async function bundleFolder() {
-  const name = version();
+/** The folder of the bundle of one entry, in which `main.ts` is `main.ts.mjs`; null where none can be made or kept. */
+export async function bundleFolder(source) {
+  const name = version(source);
   const folders = caches().map((cache) => join(cache, name));
   for (const folder of folders) if (isTrusted(folder)) return folder;
-  for (const folder of folders) if (await make(folder)) return folder;
+  for (const folder of folders) if (await make(folder, source)) return folder;
   return null;
 }

@@ -17,10 +17,10 @@ async function hookModules() {
   else module.registerHooks(await import("./strip_types.js"));
 }
 
-/** Imports one of the sources that {@link bundleFolder} has, by its path in the package. */
+/** Imports an entry of the sources by its path in the package. */
 export async function load(source) {
   if ("Bun" in globalThis) return import(`../../${source}`);
-  const folder = await bundleFolder();
+  const folder = await bundleFolder(source);
   if (folder !== null) return import(pathToFileURL(join(folder, `${source}.mjs`)));
   // Node takes no TypeScript below `node_modules`.
   await hookModules();

@@ -1,4 +1,4 @@
-/** What programs import as `sluice/stream`: the library in the same bundle or sources as the command. */
+/** What programs import as `sluice/stream` outside of the command, as in their tests. */
 
 import { load } from "./load.js";
 

@@ -1,9 +1,8 @@
 /** How the brokers of a machine reach each other, whatever they advertise. */
 
 import type { BrokerConfig } from "../../../config/broker_config.ts";
-import { configuredListeners, controllerListener, endpointOf } from "../../../node/listeners.ts";
+import { configuredListeners, controllerAddresses, endpointOf } from "../../../node/listeners.ts";
 import { type LocalRoute, localRoute } from "../../../platform/local_routes.ts";
-import { quorumVoters } from "../../../quorum/raft_config.ts";
 import type { Ready } from "../ready.ts";
 
 /**
@@ -23,11 +22,8 @@ export function routesTo(
   });
   if (ready?.controller) {
     const { controller, nodeId } = ready;
-    const voters = quorumVoters(config).filter(({ id }) => id === nodeId).flatMap(({ endpoints }) =>
-      endpoints
-    );
-    const own = endpointOf(controllerListener(config, controller.port), controller, hostName);
-    routes.push(...[own, ...voters].map((address) => localRoute(address, controller)));
+    const advertised = controllerAddresses(config, { nodeId, bound: controller, hostName });
+    routes.push(...advertised.map((address) => localRoute(address, controller)));
   }
   return routes.filter(({ local }) => local.port !== 0);
 }
