@@ -55,6 +55,8 @@ export class PartitionLog {
   readsPastGaps = false;
   /** Where segments are copied to a store: up to where that is done, so that retention may remove them here. */
   copiedTo = 0;
+  /** If set, retention calls it instead of {@link expireTo}: the store is asked first whether it still has the copies. */
+  giveUpCopied: ((offset: number) => void) | null = null;
   /** Segments end at this size even when `segment.bytes` allows more. */
   segmentBytesLimit = Infinity;
   readonly #parts: LogParts;

@@ -32,8 +32,8 @@ export class CachedStore extends StoreLayer {
   override async get(key: string, range?: ObjectRange): Promise<Uint8Array> {
     if (key.endsWith(LOG) && range !== undefined) return await this.#batches(key, range);
     const { store, indexes } = this.#parts;
-    if (!key.endsWith(INDEXES)) return await store.get(key, range);
-    const name = range === undefined ? key : nameOf(key, range);
+    if (!key.endsWith(INDEXES) || range === undefined) return await store.get(key, range);
+    const name = nameOf(key, range);
     const known = await indexes.get(name);
     if (known !== null) return known;
     const bytes = await store.get(key, range);

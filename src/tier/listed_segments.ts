@@ -1,8 +1,15 @@
 /** Finds the segments among listed objects: those that can be read, and those that lack something. */
 
+import { DecodeError } from "../core/errors.ts";
 import type { Logger } from "../core/logger.ts";
 import { INDEXES, LOG, MANIFEST } from "./object_keys.ts";
-import { hasObject, type ObjectStore } from "./object_store.ts";
+import {
+  DamagedObjectError,
+  getIfPresent,
+  hasObject,
+  type ObjectStore,
+  type StoredObject,
+} from "./object_store.ts";
 import type { SegmentObjects, SegmentPart } from "./partition_objects.ts";
 import { readManifests } from "./read_manifests.ts";
 import type { SegmentEntry } from "./segment_manifest.ts";
@@ -10,11 +17,14 @@ import type { SegmentEntry } from "./segment_manifest.ts";
 export interface ListedSegments {
   /** The segments whose batches are all there, by key. */
   readonly segments: ReadonlyMap<string, SegmentEntry>;
-  /**
-   * The segments that lack an object, by key. `logBytes` is the size of the object with their batches, if their other
-   * objects may be built from it.
-   */
-  readonly incomplete: Map<string, { readonly logBytes: number | null }>;
+  /** The listed objects of the segments that lack something, by key. */
+  readonly incomplete: Map<string, IncompleteSegment>;
+}
+
+export interface IncompleteSegment {
+  readonly objects: SegmentObjects;
+  /** Whether all its batches may be there. */
+  readonly isRepairable: boolean;
 }
 
 export interface ListedSegmentsOptions {
@@ -22,59 +32,69 @@ export interface ListedSegmentsOptions {
   readonly logger: Logger;
   /** Known segments before this offset are expected to disappear. */
   readonly start: number;
+  /** The keys of the manifests and indexes that a read has found damaged. */
+  readonly suspects: ReadonlySet<string>;
 }
 
 /** Reads the manifests of the segments that are not known. Throws StoreError. */
 export async function readListedSegments(
   listed: ReadonlyMap<string, SegmentObjects>,
   known: ReadonlyMap<string, SegmentEntry>,
-  { store, logger, start }: ListedSegmentsOptions,
+  { store, logger, start, suspects }: ListedSegmentsOptions,
 ): Promise<ListedSegments> {
-  const unread = [...listed].flatMap(([key, objects]) => known.has(key) ? [] : objects[MANIFEST] ?? []);
+  const isUnread = (key: string, manifest: StoredObject) =>
+    !known.has(key) || manifest.sizeBytes === 0 || suspects.has(manifest.key);
+  const unread = [...listed].flatMap(([key, { [MANIFEST]: one }]) =>
+    one !== undefined && isUnread(key, one) ? one : []
+  );
   const read = await readManifests(store, unread);
   for (const [key, reason] of read.faults) {
     logger.warn("remote storage has a manifest that cannot be used", { key, reason });
   }
   const segments = new Map<string, SegmentEntry>();
-  const incomplete: ListedSegments["incomplete"] = new Map();
-  for (const [key, segment] of [...known, ...read.segments]) {
+  const incomplete = new Map<string, IncompleteSegment>();
+  const described = new Map([...known, ...read.segments]);
+  for (const [key, segment] of described) {
     const objects = listed.get(key) ?? {};
     if (segment.endOffset <= start) {
       if (listed.has(key)) segments.set(key, segment);
       continue;
     }
-    const { hasBatches, isComplete } = await inspect(store, { key, segment, objects });
-    if (hasBatches) segments.set(key, segment);
-    if (!isComplete && (hasBatches || listed.has(key))) {
-      incomplete.set(key, { logBytes: hasBatches ? segment.sizeBytes : null });
-    }
+    // A store may list an object late, so it is asked for each one that the listing lacks.
+    const has = async (part: SegmentPart) =>
+      objects[part] !== undefined || await hasObject(store, key + part);
+    const hasManifest = !read.faults.has(key + MANIFEST) && await has(MANIFEST);
+    // An encoded segment is unreadable until its manifest is built again.
+    const isReadable = hasManifest || !segment.isEncoded;
+    const hasBatches = objects[LOG] === undefined
+      ? isReadable && await hasAllBatches(store, key, segment)
+      : !isCutShort(segment, objects);
+    if (hasBatches && isReadable) segments.set(key, segment);
+    const isDamaged = objects[INDEXES]?.sizeBytes === 0 || suspects.has(key + INDEXES);
+    if (hasBatches && hasManifest && !isDamaged && await has(INDEXES)) continue;
+    if (hasBatches || listed.has(key)) incomplete.set(key, { objects, isRepairable: hasBatches });
   }
   for (const [key, objects] of listed) {
-    if (!known.has(key) && !read.segments.has(key)) {
-      incomplete.set(key, { logBytes: objects[LOG]?.sizeBytes ?? null });
-    }
+    if (!described.has(key)) incomplete.set(key, { objects, isRepairable: objects[LOG] !== undefined });
   }
   return { segments, incomplete };
 }
 
-/** A store may list an object late, so it is asked for each one that the listing lacks. */
-async function inspect(
+/** Asks the store for the last byte of a segment. Throws StoreError, also when the object is cut short. */
+export async function hasAllBatches(
   store: ObjectStore,
-  { key, segment, objects }: { key: string; segment: SegmentEntry; objects: SegmentObjects },
-): Promise<{ readonly hasBatches: boolean; readonly isComplete: boolean }> {
-  const isListed = (part: SegmentPart) => objects[part] !== undefined;
-  // Only its manifest tells how to read an encoded segment.
-  const mustRead = !isListed(MANIFEST) || segment.isEncoded && !isListed(LOG);
-  const hasManifest = !mustRead || await hasObject(store, key + MANIFEST);
-  const lastByte = {
-    position: Math.max(0, segment.sizeBytes - 1),
-    byteLength: Math.min(1, segment.sizeBytes),
-  };
-  const hasBatches = (hasManifest || !segment.isEncoded) &&
-    (isListed(LOG) ? !isCutShort(segment, objects) : await hasObject(store, key + LOG, lastByte));
-  const isComplete = hasBatches && hasManifest &&
-    (isListed(INDEXES) || await hasObject(store, key + INDEXES));
-  return { hasBatches, isComplete };
+  key: string,
+  segment: SegmentEntry,
+): Promise<boolean> {
+  const { sizeBytes, isEncoded } = segment;
+  if (isEncoded) {
+    try {
+      if (await getIfPresent(store, key + MANIFEST) === null) return false;
+    } catch (error) {
+      throw error instanceof DecodeError ? new DamagedObjectError(key + MANIFEST, error.message) : error;
+    }
+  }
+  return sizeBytes === 0 || await hasObject(store, key + LOG, { position: sizeBytes - 1, byteLength: 1 });
 }
 
 /** Whether the listed object of a segment's batches is too short. Of an encoded one only an empty object is. */

@@ -11,6 +11,8 @@ export class ListingSchedule {
   #lastMs = -Infinity;
   #sweptMs = 0;
   #hasMissed = false;
+  #hasDoubt = false;
+  #hasListedAgain = false;
 
   constructor(clock: Clock, times: TierTimes) {
     this.#clock = clock;
@@ -23,7 +25,7 @@ export class ListingSchedule {
 
   /** Whether the store has had the time to list all that former leaders have stored. */
   get hasWaited(): boolean {
-    return this.#firstMs !== null && this.#lastMs - this.#firstMs >= this.#times.listingMs;
+    return this.#hasListedAgain;
   }
 
   /** A read has missed an object, so all are listed next. */
@@ -31,8 +33,14 @@ export class ListingSchedule {
     this.#hasMissed = true;
   }
 
+  /** A request has failed. All are listed soon. */
+  onDoubt(): void {
+    this.#hasDoubt = true;
+  }
+
   /** Another cluster may have changed the objects. */
   onInterrupted(): void {
+    this.#hasDoubt = true;
     this.#lastMs = -Infinity;
   }
 
@@ -41,7 +49,7 @@ export class ListingSchedule {
    * soon, because the first may be incomplete. While records are missing, somebody may bring them back.
    */
   isDue({ hasGaps }: { readonly hasGaps: boolean }): boolean {
-    const isWatching = !this.hasWaited || hasGaps;
+    const isWatching = !this.#hasListedAgain || this.#hasDoubt || hasGaps;
     return this.#hasMissed || this.#isSweepDue ||
       isWatching && this.#clock.monotonicMs() - this.#lastMs >= this.#times.listingMs;
   }
@@ -53,15 +61,16 @@ export class ListingSchedule {
   /** Runs a listing, which must cover all objects if `isFull`. */
   async list(
     { hasGaps }: { readonly hasGaps: boolean },
-    task: (isFull: boolean) => Promise<void>,
+    task: (kind: { readonly isFull: boolean; readonly isSweep: boolean }) => Promise<void>,
   ): Promise<void> {
     const beganMs = this.#clock.monotonicMs();
     if (this.#firstMs === null) this.#firstMs = this.#sweptMs = beganMs;
-    const isFull = this.#hasMissed || this.#isSweepDue || hasGaps;
-    await task(isFull);
+    const isSweep = this.#isSweepDue;
+    const isFull = isSweep || this.#hasMissed || this.#hasDoubt || hasGaps;
+    await task({ isFull, isSweep });
     this.#lastMs = beganMs;
-    if (!isFull) return;
-    this.#sweptMs = this.#clock.monotonicMs();
-    this.#hasMissed = false;
+    this.#hasListedAgain = beganMs - this.#firstMs >= this.#times.listingMs;
+    if (isSweep) this.#sweptMs = this.#clock.monotonicMs();
+    if (isFull) this.#hasMissed = this.#hasDoubt = false;
   }
 }

@@ -17,6 +17,13 @@ export class StoreError extends Error {
   }
 }
 
+/** An object has other bytes than were stored. */
+export class DamagedObjectError extends StoreError {
+  constructor(key: string, what: string) {
+    super(`read ${key}: the object is damaged: ${what}`);
+  }
+}
+
 /** The content of an object, read piece by piece while it is stored. */
 export interface ObjectContent {
   readonly byteLength: number;
@@ -60,6 +67,11 @@ export interface ObjectStore {
   remove(key: string): Promise<void>;
   /** Removes all objects whose keys begin with `prefix`, which ends with a slash. */
   removeFolder(prefix: string): Promise<void>;
+  /**
+   * Only in a store that encodes segments: makes the batches of one readable without its manifest. `key` has no suffix.
+   * Resolves with their size; null when the segment is plain, as far as its other objects tell.
+   */
+  openWithoutManifest?(key: string): Promise<number | null>;
 }
 
 /** Whether a store has an object, readable or not. `range` limits what is read. Throws StoreError. */

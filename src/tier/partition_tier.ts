@@ -9,20 +9,18 @@ import type { Logger } from "../core/logger.ts";
 import type { Long } from "../core/long.ts";
 import type { PartitionLog } from "../log/partition_log.ts";
 import { recordInBatches, type TimestampSearch } from "../log/read/list_offsets.ts";
-import { writtenMs } from "../log/retention/retention.ts";
 import type { RetentionClock } from "../log/retention/retention_clock.ts";
-import type { Segment } from "../log/segment.ts";
 import type { Platform } from "../platform/platform.ts";
+import { DiskRelease } from "./disk_release.ts";
 import { fieldsOfId } from "./history/history.ts";
 import { continueBehindStore, discardDiverging, type Reconciliation } from "./history/reconcile.ts";
 import { NotWriterError, type StoreRights } from "./history/store_rights.ts";
 import { ListingSchedule } from "./listing_schedule.ts";
-import type { TieredPartition } from "./object_keys.ts";
-import { type ObjectStore, StoreError } from "./object_store.ts";
+import { LOG, type TieredPartition } from "./object_keys.ts";
+import { DamagedObjectError, type ObjectStore, StoreError } from "./object_store.ts";
 import type { ReadMemory } from "./read_memory.ts";
-import { removeSegment } from "./removal.ts";
 import { StoreDamage, type TierState } from "./repair/store_damage.ts";
-import { copySegment } from "./segment_copy.ts";
+import { copyNextSegment, uncopiedSegments } from "./segment_copier.ts";
 import type { SegmentEntry } from "./segment_manifest.ts";
 import {
   ANY_LINEAGE,
@@ -33,8 +31,9 @@ import {
   segmentsInForce,
   storedUpTo,
 } from "./segments_in_force.ts";
+import type { SegmentFault } from "./stored_indexes.ts";
 import { StoredSegments } from "./stored_segments.ts";
-import { DamagedObjectError, StretchLoader } from "./stretch_loader.ts";
+import { StretchLoader } from "./stretch_loader.ts";
 import { retainedFrom, sizeOf } from "./tier_retention.ts";
 import type { TierTimes } from "./tier_times.ts";
 import { TieredReads } from "./tiered_reads.ts";
@@ -94,6 +93,7 @@ export class PartitionTier {
   readonly #stored: StoredSegments;
   readonly #damage: StoreDamage;
   readonly #schedule: ListingSchedule;
+  readonly #release: DiskRelease;
   /** Where the log ended when this broker began to lead; Infinity once {@link #reconcile} has compared it. */
   #ledFrom: number;
   /** What is stored below was given up when remote storage was turned off. */
@@ -127,9 +127,13 @@ export class PartitionTier {
         await this.whenLoaded();
         return this.#inForce;
       },
-      onFault: (key, error) => this.#onFault(key, error),
+      onFault: (fault) => this.#onFault(fault),
     });
     this.#damage = new StoreDamage({ ...context, partition, stored, loader });
+    this.#release = new DiskRelease({
+      ...{ store: context.store, partition, logger },
+      onProblem: ({ isMissing }) => isMissing ? this.#onMissed() : this.#schedule.onDoubt(),
+    });
     this.reads = new TieredReads({
       loader,
       memory,
@@ -138,16 +142,23 @@ export class PartitionTier {
       onCome: () => owner.onCome(),
       onFailed: (error) => {
         logger.warn("could not read from remote storage", { partition: this.#name, reason: error.message });
+        // An object may be cut short. A listing shows that.
+        if (this.#isLoaded) this.#schedule.onDoubt();
       },
     });
   }
 
-  #onFault(key: string, error: StoreError): void {
-    if (error instanceof DamagedObjectError) {
-      this.#damage.onFault(key, error);
-      return this.#use();
-    }
-    // Another leader may have removed it.
+  #onFault({ key, part, error }: SegmentFault): void {
+    const isDamaged = error instanceof DamagedObjectError;
+    if (isDamaged && part === LOG) {
+      if (!this.#damage.onFault(key, error)) return;
+      this.#use();
+    } else if (isDamaged) this.#stored.suspects.add(key + part);
+    // Another leader may have removed it, or stored another copy.
+    this.#onMissed();
+  }
+
+  #onMissed(): void {
     this.#schedule.onMissed();
     this.#owner.onStale();
   }
@@ -180,18 +191,14 @@ export class PartitionTier {
 
   /** For metrics: stored segments, copy lag, the last failure, and counters. */
   get sample() {
-    const { log } = this.#owner;
-    const isWanted = log.config.tier?.isCopyDisabled !== true;
-    const closed = log.segments.list.filter((one) =>
-      isWanted && one !== log.active && log.endOf(one) > log.copiedTo
-    );
+    const closed = uncopiedSegments(this.#owner.log);
     return {
       sizeBytes: Math.round(sum(this.#inForce.map(sizeOf))),
       segments: this.#inForce.length,
       copyLagBytes: sum(closed.map(({ sizeBytes }) => sizeBytes)),
       copyLagSegments: closed.length,
       missingOffsets: sum(this.#missing.map(({ from, to }) => to - from)),
-      failure: this.#failure ?? this.#describeDamage(),
+      failure: this.#failure ?? this.#describeDamage() ?? this.#release.failure,
       ...this.#copies,
       ...this.reads.counts,
     };
@@ -279,9 +286,11 @@ export class PartitionTier {
     // What producers write meanwhile has to wait, because other partitions do.
     const { logEndOffset } = log;
     try {
-      await this.#repair();
       await this.expire();
-      await this.#stored.removeNeedless({ keepsOrphans: this.#missing.length > 0 });
+      await this.#repair();
+      // An orphan may be the only copy of missing records, or of those that only this disk has.
+      const keepsOrphans = this.#missing.length > 0 || uncopiedSegments(log).length > 0;
+      await this.#stored.removeNeedless({ keepsOrphans });
     } finally {
       // A bucket may deny removals, and the disk must not fill up because of that.
       await this.#copyUpTo(logEndOffset);
@@ -291,14 +300,14 @@ export class PartitionTier {
   async #load(): Promise<void> {
     const { rights, isFollowing } = this.#context;
     if (isFollowing) await rights.confirm();
-    await this.#schedule.list({ hasGaps: this.#gaps.length > 0 }, async (isFull) => {
-      if (isFull) this.#damage.clear();
+    await this.#schedule.list({ hasGaps: this.#gaps.length > 0 }, async ({ isFull, isSweep }) => {
+      if (isSweep) this.#damage.clear();
       await this.#stored.list(isFull ? 0 : isFollowing ? Infinity : this.#owner.log.logStartOffset);
     });
     if (this.#isClosed) return;
     if (this.#isEndUnknown) await this.#findEnd();
     this.#isReconciled = isFollowing;
-    this.#loader.clear();
+    this.#loader.indexes.clear();
     this.#use();
     if (!this.#isLoaded) this.#requireWhole();
     this.reads.clear();
@@ -309,7 +318,8 @@ export class PartitionTier {
   }
 
   get #reconciliation(): Reconciliation {
-    const { log, isLeader } = this.#owner;
+    const { log } = this.#owner;
+    const isLeader = () => !this.#isClosed && this.#owner.isLeader();
     return { ...this.#context, log, isLeader, partition: this.#partition, stored: this.#stored };
   }
 
@@ -365,7 +375,7 @@ export class PartitionTier {
   async #repair(): Promise<void> {
     const state = (): TierState => ({ log: this.#owner.log, inForce: this.#inForce, missing: this.#missing });
     while (this.#stored.incomplete.size > 0 && !this.#isClosed && await this.#damage.repairNext(state())) {
-      this.#loader.clear();
+      this.#loader.indexes.clear();
       this.#use();
     }
   }
@@ -387,29 +397,17 @@ export class PartitionTier {
    */
   async copyNext(): Promise<boolean> {
     const { log, isLeader } = this.#owner;
-    const { truncations } = log;
     if (!this.#isReconciled) return false;
     // The log may have moved to another directory, or begin later now.
     this.#use();
-    if (log.config.tier?.isCopyDisabled === true) return false;
-    const segment = log.segments.list[log.segments.indexOf(log.copiedTo)]!;
-    if (log.isBusy || segment === log.active || log.endOf(segment) > log.lastStableOffset) return false;
-    if (!await this.#isDue(segment)) return false;
-    await this.#context.copyTurn(segment.sizeBytes);
-    if (this.#isClosed || log.truncations !== truncations) return false;
-    if (log.damage !== null) {
-      throw new StoreError(
-        `the log is damaged, and is not copied: ${log.damage}; have a broker lead that has another replica`,
-      );
-    }
-    const { platform: { clock }, store, times, brokerId, isEncoding } = this.#context;
-    const untilMs = clock.monotonicMs() + times.copyMs;
-    const copied = await copySegment(store, {
-      ...{ log, segment, brokerId, partition: this.#partition },
-      isEncoded: isEncoding,
-      newId: (lastCrc) => this.#stored.newId(lastCrc),
-      remove: (key, reason) => this.#removeCopy(key, reason),
-      isWanted: () => !this.#isClosed && isLeader() && clock.monotonicMs() < untilMs,
+    const copied = await copyNextSegment(log, {
+      ...{
+        ...this.#context,
+        clock: this.#context.platform.clock,
+        partition: this.#partition,
+        stored: this.#stored,
+      },
+      isWanted: () => !this.#isClosed && isLeader(),
     });
     if (copied === null || this.#isClosed) return false;
     this.#copies.copies++;
@@ -421,20 +419,6 @@ export class PartitionTier {
     throw new StoreError(
       `${this.#name}: what was copied up to ${copied.endOffset} does not count, by its epochs`,
     );
-  }
-
-  /** A sweep removes it later, if this node may not yet. */
-  async #removeCopy(key: string, reason: string): Promise<void> {
-    if (this.#context.rights.mayRemove(key)) await removeSegment(this.#context, key, reason);
-  }
-
-  async #isDue(segment: Segment): Promise<boolean> {
-    const { log } = this.#owner;
-    const { copyLagMs, copyLagBytes } = log.config.tier ?? { copyLagMs: Infinity, copyLagBytes: Infinity };
-    const later = log.segments.list.filter(({ baseOffset }) => baseOffset > segment.baseOffset);
-    if (sum(later.map(({ sizeBytes }) => sizeBytes)) >= copyLagBytes) return true;
-    return copyLagMs === 0 ||
-      this.#context.platform.clock.wallMs() - await writtenMs(log, segment) >= copyLagMs;
   }
 
   /** Applies the topic's retention, and removes expired segments. Throws StoreError. */
@@ -469,7 +453,7 @@ export class PartitionTier {
     const { log } = this.#owner;
     for (const { segment, from, to } of this.#inForce) {
       if (from >= log.logStartOffset || segment.maxTimestampMs < timestampMs) continue;
-      const before = await this.#loader.offsetBefore(segment, timestampMs);
+      const before = await this.#loader.indexes.offsetBefore(segment, timestampMs);
       for (let offset = Math.max(before, from, this.#start); offset < to;) {
         const stretch = await this.reads.stretchAt(offset);
         const wanted = { timestampMs, startOffset: offset };
@@ -488,6 +472,7 @@ export class PartitionTier {
   /** This broker is no longer the leader. */
   close(): void {
     this.#isClosed = true;
+    this.#owner.log.giveUpCopied = null;
     this.#owner.log.copiedTo = 0;
     this.reads.close();
   }
@@ -508,7 +493,9 @@ export class PartitionTier {
     this.#inForce = parts.filter(({ to }) => to > start);
     this.#stored.noteFirst(this.#inForce[0]?.from ?? Infinity);
     this.#endOffset = parts.at(-1)?.to ?? this.#endOffset;
+    log.giveUpCopied = (offset) => void this.#release.run(log, this.#inForce, offset);
     log.copiedTo = this.#isReconciled ? storedUpTo(parts, log.logStartOffset) : 0;
+    if (log.copiedTo <= log.logStartOffset) this.#release.failure = null;
   }
 }
 

@@ -26,8 +26,9 @@ export async function readManifests(
     try {
       if (sizeBytes > MAX_MANIFEST_BYTES) throw new DecodeError(`${sizeBytes} bytes, wanted a page of JSON`);
       // Half of one would be a fault, and the records of its segment would count as deleted. Of a range all must come.
+      if (sizeBytes === 0) throw new DecodeError("it is empty");
       const bytes = await store.get(key, { position: 0, byteLength: sizeBytes });
-      segments.set(key.slice(0, -MANIFEST.length), decodeManifest(bytes));
+      segments.set(key.slice(0, -MANIFEST.length), decodeManifest(bytes, key));
     } catch (error) {
       if (error instanceof StoreError && error.isMissing) return;
       if (!(error instanceof DecodeError)) throw error;

@@ -7,9 +7,10 @@ import { encodeUtf8 } from "../core/bytes.ts";
 import { DecodeError } from "../core/errors.ts";
 import type { NodeId, Uuid } from "../core/ids.ts";
 import { parseUuid } from "../core/uuid.ts";
+import { offsetName } from "../log/file_names.ts";
 import type { EpochEntry } from "../log/leader_epoch_cache.ts";
 import { ManifestFields, wholeNumber } from "./manifest_fields.ts";
-import type { TieredPartition } from "./object_keys.ts";
+import { idOfKey, type TieredPartition } from "./object_keys.ts";
 import type { ObjectRange } from "./object_store.ts";
 
 /** The parts of the object of indexes, in their order; a segment without aborted transactions has no such index. */
@@ -85,9 +86,10 @@ export function plainChunks(sizeBytes: number): object {
 }
 
 /**
- * Decodes the manifest of a plain segment; `encoding` translates all others to that form. Throws {@link DecodeError}.
+ * Decodes the manifest of a plain segment; `encoding` translates all others to that form. With its `key`, a manifest
+ * must be that of this place, and gets the id in the key. Throws {@link DecodeError}.
  */
-export function decodeManifest(bytes: Uint8Array): TieredSegment {
+export function decodeManifest(bytes: Uint8Array, key?: string): TieredSegment {
   const manifest = ManifestFields.parse(bytes);
   if (manifest.value("version") !== "1") throw new DecodeError("read manifest: wanted version 1");
   if (manifest.value("compression") !== false || manifest.value("encryption") !== undefined) {
@@ -107,8 +109,10 @@ export function decodeManifest(bytes: Uint8Array): TieredSegment {
   if (!Number.isInteger(maxTimestampMs)) {
     throw new DecodeError("read manifest: there is no maxTimestampMs");
   }
+  const segmentId = metadata.fields("remoteLogSegmentId");
+  if (key !== undefined) checkPlace(key, segmentId.fields("topicIdPartition"), baseOffset);
   return {
-    id: parseUuid(String(metadata.fields("remoteLogSegmentId").value("id"))),
+    id: parseUuid((key && idOfKey(key)) ?? String(segmentId.value("id"))),
     baseOffset,
     endOffset: lastOffset + 1,
     sizeBytes: manifest.fields("chunkIndex").number("originalFileSize"),
@@ -120,6 +124,12 @@ export function decodeManifest(bytes: Uint8Array): TieredSegment {
     hasAborted: rangeIn(indexes, "transaction") !== null,
     isEncoded: manifest.value("isEncoded") === true,
   };
+}
+
+function checkPlace(key: string, partition: ManifestFields, baseOffset: number): void {
+  const index = partition.fields("topicPartition").number("partition");
+  const place = `${String(partition.value("topicId")).slice(0, 22)}/${index}/${offsetName(baseOffset)}`;
+  if (!key.includes(place)) throw new DecodeError(`read manifest: it is that of another segment, ${place}`);
 }
 
 function rangeIn(indexes: ManifestFields, part: IndexPart): ObjectRange | null {

@@ -29,6 +29,10 @@ export class StoreLayer implements ObjectStore {
     return this.below.remove(key);
   }
 
+  async openWithoutManifest(key: string): Promise<number | null> {
+    return await this.below.openWithoutManifest?.(key) ?? null;
+  }
+
   removeFolder(prefix: string): Promise<void> {
     return this.below.removeFolder(prefix);
   }

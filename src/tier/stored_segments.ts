@@ -14,11 +14,13 @@ import {
   startOfMarkers,
   withoutDiscarded,
 } from "./history/discards.ts";
-import { newObjectId, termOfKey } from "./history/history.ts";
+import { History, newObjectId, termOfKey } from "./history/history.ts";
 import { type ListedSegments, readListedSegments } from "./listed_segments.ts";
 import {
   baseOffsetOf,
   discardsKey,
+  INDEXES,
+  MANIFEST,
   offsetOfStart,
   partitionPrefix,
   segmentKey,
@@ -52,15 +54,18 @@ export class StoredSegments {
   isFirstOffsetCertain = false;
   /** The segments that lack an object, as of the last listing. */
   readonly incomplete: ListedSegments["incomplete"] = new Map();
+  /** The keys of manifests and indexes that a read has found damaged, until they are repaired or proved sound. */
+  readonly suspects = new Set<string>();
   readonly #parts: StoredSegmentsParts;
   readonly #partition: TieredPartition;
   readonly #prefix: string;
   readonly #orphans: Orphans;
-  #byKey = new Map<string, SegmentEntry>();
+  readonly #byKey = new Map<string, SegmentEntry>();
   readonly #starts = new Set<string>();
   /** By the keys of their objects. */
   readonly #notes = new Map<string, Discards>();
   #discards: Discards = new Map();
+  #history = History.ANY;
   #foreignTerms: ReadonlySet<string> = new Set();
   /** The segments that count; null after a change. */
   #counting: readonly SegmentEntry[] | null = null;
@@ -95,6 +100,11 @@ export class StoredSegments {
     return [this.start, this.#byKey.size, this.#discards.size, this.incomplete.size, stemOf(last)].join("/");
   }
 
+  /** Whether a leader has discarded an object, or some of a segment's records. */
+  isDiscarded(key: string): boolean {
+    return this.#discards.has(stemOf(key));
+  }
+
   keyOf({ baseOffset, id }: SegmentEntry): string {
     return segmentKey(this.#partition, baseOffset, id);
   }
@@ -113,6 +123,7 @@ export class StoredSegments {
     const key = this.keyOf(segment);
     this.#byKey.set(key, segment);
     this.incomplete.delete(key);
+    this.suspects.delete(key + INDEXES);
     this.#onChanged();
   }
 
@@ -121,6 +132,7 @@ export class StoredSegments {
    * others. Offset 0 lists everything, and finds orphans. Throws StoreError.
    */
   async list(offset: number): Promise<void> {
+    this.#followHistory();
     if (!this.#isSummaryRead) await this.#readSummary();
     const known = new Map(this.#byKey);
     const after = this.#keyBefore(offset);
@@ -129,7 +141,11 @@ export class StoredSegments {
     const objects = sortObjects(listed.filter(({ key }) => key > after), rights.history);
     await this.#readDecisions(objects);
     const inRange = new Map([...known].filter(([key]) => key > after));
-    const found = await readListedSegments(objects.segments, inRange, { ...this.#parts, start: this.start });
+    const found = await readListedSegments(objects.segments, inRange, {
+      ...this.#parts,
+      start: this.start,
+      suspects: this.suspects,
+    });
     // Segments that were copied or removed meanwhile stay as they are.
     for (const key of inRange.keys()) {
       if (!found.segments.has(key) && this.#byKey.delete(key)) this.#onChanged();
@@ -148,10 +164,23 @@ export class StoredSegments {
     for (const [key, parts] of found.incomplete) {
       if (this.#byKey.has(key) && !found.segments.has(key)) continue;
       this.incomplete.set(key, parts);
-      if (!this.#discards.has(stemOf(key))) this.noteFirst(baseOffsetOf(key));
+      if (!this.isDiscarded(key)) this.noteFirst(baseOffsetOf(key));
     }
+    for (const key of this.suspects) if (key.endsWith(MANIFEST)) this.suspects.delete(key);
     this.#foreignTerms = new Set(objects.foreign.map(termOfKey));
     if (offset === 0) this.#orphans.onListed(this.#orphansIn(objects));
+  }
+
+  /** Forgets everything when the history has lost a term: a node that only reads follows each writer. */
+  #followHistory(): void {
+    const [before, { history }] = [this.#history, this.#parts.rights];
+    this.#history = history;
+    if (history.continues(before)) return;
+    for (const known of [this.#byKey, this.#starts, this.#notes, this.incomplete]) known.clear();
+    this.#discards = new Map();
+    this.#counting = null;
+    this.firstOffset = Infinity;
+    this.isFirstOffsetCertain = this.#isSummaryRead = false;
   }
 
   /** Notes that the store has records from `offset` on. */
@@ -256,7 +285,7 @@ export class StoredSegments {
   }
 
   #isObsolete(marker: string): boolean {
-    return (offsetOfStart(marker) ?? 0) < this.start || this.#discards.has(stemOf(marker));
+    return (offsetOfStart(marker) ?? 0) < this.start || this.isDiscarded(marker);
   }
 
   /** Raises the start offset, for this leader and all later ones. Throws StoreError. */

@@ -1,19 +1,16 @@
 /** Reads stretches of stored segments: finds the position of an offset, and verifies the batches. */
 
-import { DecodeError } from "../core/errors.ts";
-import type { Long } from "../core/long.ts";
 import { RecentClients, runSteps } from "../core/runner.ts";
 import type { TxnIndexEntry } from "../log/inspect/index_entries.ts";
-import { OffsetIndex } from "../log/offset_index.ts";
 import type { PartitionLog } from "../log/partition_log.ts";
 import { abortedTransactions } from "../log/producers/aborted_transactions.ts";
-import { TimeIndex } from "../log/time_index.ts";
-import { TxnIndex } from "../log/txn_index.ts";
 import { batchBytes, BatchView, checkFrame, LOG_OVERHEAD_BYTES, verifyBatch } from "../records/batch.ts";
-import { INDEXES, LOG, MANIFEST, segmentKey, type TieredPartition } from "./object_keys.ts";
-import { type ObjectRange, type ObjectStore, StoreError } from "./object_store.ts";
-import { decodeManifest, type IndexPart, type IndexRanges, type SegmentEntry } from "./segment_manifest.ts";
+import { fieldsOfId } from "./history/history.ts";
+import { LOG, segmentKey } from "./object_keys.ts";
+import { DamagedObjectError, type ObjectRange, StoreError } from "./object_store.ts";
+import type { SegmentEntry } from "./segment_manifest.ts";
 import { indexOfOffset, type SegmentInForce } from "./segments_in_force.ts";
+import { StoredIndexes, type StoredIndexesParts } from "./stored_indexes.ts";
 import { Stretch, type StretchPlace } from "./stretch.ts";
 
 /** How much is read at once, more or less. A batch that is larger is read whole. */
@@ -23,34 +20,27 @@ export const STRETCH_BYTES = 2 * 1024 * 1024;
  * this is new each time, and others would wait for it: copying 8 MiB took 5 ms, and 2 MiB 0.15 ms.
  */
 export const LONG_STRETCH_BYTES = 2 * STRETCH_BYTES;
-/** How many segments' manifests and transaction indexes are cached. */
-const KNOWN_SEGMENTS = 16;
 
-export interface StretchLoaderParts {
-  readonly store: ObjectStore;
-  readonly partition: TieredPartition;
+export interface StretchLoaderParts extends StoredIndexesParts {
   readonly log: () => PartitionLog;
   /** Rejects with StoreError when the store does not tell. */
   readonly inForce: () => Promise<readonly SegmentInForce[]>;
-  /** An object of a segment, whose key has no suffix, is missing or damaged. The read may still succeed. */
-  readonly onFault?: (key: string, error: StoreError) => void;
 }
 
-/** An object has other bytes than were stored. */
-export class DamagedObjectError extends StoreError {}
+/** The position of a read in its object, and the offset that it is for. */
+interface ReadPlace {
+  readonly position: number;
+  readonly offset: number;
+}
 
 export class StretchLoader {
+  readonly indexes: StoredIndexes;
   readonly #parts: StretchLoaderParts;
-  /** The offset index that was used last: readers go on in the same segment. */
-  #offsets: { readonly id: string; readonly offsets: OffsetIndex } | null = null;
-  /** Of the segments whose manifests were read last. */
-  readonly #ranges = new Map<string, IndexRanges>();
   #clients: RecentClients | null = null;
-  /** What ended in the segments with aborted transactions that were asked for last. */
-  readonly #aborted = new Map<string, TxnIndex>();
 
   constructor(parts: StretchLoaderParts) {
     this.#parts = parts;
+    this.indexes = new StoredIndexes(parts);
   }
 
   /**
@@ -63,19 +53,19 @@ export class StretchLoader {
     const found = inForce[at];
     if (found === undefined) throw new StoreError(`read ${this.#name}: offset ${offset} is not stored`);
     const segmentKey = this.#keyOf(found.segment);
-    if (found.segment.isEncoded) await this.#rangesOf(found.segment);
+    if (found.segment.isEncoded) await this.indexes.rangesOf(found.segment);
     // Compaction may have left nothing of it.
     if (found.segment.sizeBytes === 0) {
       return new Stretch({ ...found, segmentKey, endPosition: 0 }, new Uint8Array(0), []);
     }
     let position = before?.segmentKey === segmentKey
       ? before.endPosition
-      : await this.#positionOf(found.segment, offset);
+      : await this.indexes.positionOf(found.segment, offset);
     while (true) {
       const range = { position, byteLength: endOfRead(position, byteLength) - position };
-      const { bytes, from, to, length } = await this.#watched(found.segment, async () => {
-        const bytes = await this.#read(segmentKey, found.segment, range);
-        return { bytes, ...await this.#checked(bytes, found) };
+      const { bytes, from, to, length } = await this.indexes.watched(found.segment, LOG, async (key) => {
+        const bytes = await this.#read(key, found.segment, range);
+        return { bytes, ...await this.#checked(bytes, found, { position, offset }) };
       });
       position += length;
       // Behind its last batch a segment may have offsets without records.
@@ -92,20 +82,6 @@ export class StretchLoader {
     }
   }
 
-  /** An offset in the segment before which all its records are older than `timestampMs`. Throws StoreError. */
-  async offsetBefore(segment: SegmentEntry, timestampMs: Long): Promise<number> {
-    const decode = (bytes: Uint8Array) => TimeIndex.decode(segment.baseOffset, bytes);
-    const index = await this.#index(segment, "timestamp", decode).catch(withoutIndex);
-    return index?.offsetBefore(timestampMs) ?? segment.baseOffset;
-  }
-
-  /** Forgets the indexes in memory, because they may have been built again. */
-  clear(): void {
-    this.#offsets = null;
-    this.#ranges.clear();
-    this.#aborted.clear();
-  }
-
   get #name(): string {
     const { topic, index } = this.#parts.partition;
     return `${topic}-${index}`;
@@ -115,86 +91,45 @@ export class StretchLoader {
     return segmentKey(this.#parts.partition, baseOffset, id);
   }
 
-  async #positionOf(segment: SegmentEntry, offset: number): Promise<number> {
-    if (offset <= segment.baseOffset) return 0;
-    if (this.#offsets?.id !== segment.id) {
-      const decode = (bytes: Uint8Array) => OffsetIndex.decode(segment.baseOffset, bytes, segment.sizeBytes);
-      const offsets = await this.#index(segment, "offset", decode).catch(withoutIndex);
-      if (offsets === null) return 0;
-      this.#offsets = { id: segment.id, offsets };
-    }
-    return this.#offsets.offsets.positionFor(offset);
-  }
-
-  /** Reads one of a segment's indexes. `decode` returns null for a damaged one. */
-  async #index<T>(
-    segment: SegmentEntry,
-    part: IndexPart,
-    decode: (bytes: Uint8Array) => T | null,
-  ): Promise<T> {
-    const key = this.#keyOf(segment);
-    const range = (await this.#rangesOf(segment))[part];
-    return await this.#watched(segment, async () => {
-      const isEmpty = range === null || range.byteLength === 0;
-      const index = decode(isEmpty ? new Uint8Array(0) : await this.#parts.store.get(key + INDEXES, range));
-      if (index === null) throw damaged(key + INDEXES, `${part} index`);
-      return index;
-    });
-  }
-
-  /** Reads the manifest, from which the store also learns how the segment is encoded. */
-  async #rangesOf(segment: SegmentEntry): Promise<IndexRanges> {
-    const key = this.#keyOf(segment) + MANIFEST;
-    return this.#ranges.get(segment.id) ?? await this.#watched(segment, async () => {
-      try {
-        return remember(this.#ranges, segment.id, decodeManifest(await this.#parts.store.get(key)).indexes);
-      } catch (error) {
-        throw error instanceof DecodeError ? damaged(key, error.message) : error;
-      }
-    });
-  }
-
-  async #watched<T>(segment: SegmentEntry, task: () => Promise<T>): Promise<T> {
-    try {
-      return await task();
-    } catch (error) {
-      if (isFault(error)) this.#parts.onFault?.(this.#keyOf(segment), error);
-      throw error;
-    }
-  }
-
   async #read(key: string, { sizeBytes }: SegmentEntry, range: ObjectRange): Promise<Uint8Array> {
     const { position } = range;
     const remaining = sizeBytes - position;
-    if (remaining < LOG_OVERHEAD_BYTES) throw damaged(key, "end");
-    const get = (byteLength: number) => this.#parts.store.get(key + LOG, { position, byteLength });
+    if (remaining < LOG_OVERHEAD_BYTES) throw new DamagedObjectError(key, "end");
+    const get = (byteLength: number) => this.#parts.store.get(key, { position, byteLength });
     const bytes = await get(Math.min(remaining, range.byteLength));
     const size = batchBytes(bytes, 0);
     return size <= bytes.length || checkFrame(bytes, 0, remaining) !== null ? bytes : await get(size);
   }
 
   /** Others go first: a consumer that catches up would keep the loop busy, and a processor. */
-  async #checked(bytes: Uint8Array, segment: SegmentInForce) {
+  async #checked(bytes: Uint8Array, segment: SegmentInForce, place: ReadPlace) {
     const { context: loop } = this.#parts.log();
     const background = { ...loop, clients: this.#clients ??= new RecentClients(loop.activity) };
-    return await runSteps(this.#check(bytes, segment), { loop, what: "tier: check", background });
+    return await runSteps(this.#check(bytes, segment, place), { loop, what: "tier: check", background });
   }
 
   /** The offsets of the whole batches that count, and how many bytes they take. */
-  *#check(bytes: Uint8Array, { segment, to }: SegmentInForce) {
+  *#check(bytes: Uint8Array, { segment, to }: SegmentInForce, { position, offset }: ReadPlace) {
+    const damaged = (what: string) => new DamagedObjectError(this.#keyOf(segment) + LOG, what);
     const batch = new BatchView(bytes);
     let length = 0;
     let nextOffset = segment.baseOffset;
     while (checkFrame(bytes, length) === null) {
       batch.at = length;
       if (batch.baseOffset >= to) break;
-      const fault = verifyBatch(bytes, length);
-      if (fault !== null) throw damaged(this.#keyOf(segment), `${fault} at offset ${batch.baseOffset}`);
+      const isLast = position + length + batch.sizeBytes === segment.sizeBytes;
+      const fault = verifyBatch(bytes, length) ?? strangeness(batch, { segment, isLast });
+      // The sound batches before and behind a damaged one can be read.
+      if (fault !== null && length > 0 && nextOffset > offset) break;
+      if (fault !== null && batch.lastOffset < offset && !isLast) {
+        return { from: offset, to: offset, length: length + batch.sizeBytes };
+      }
+      if (fault !== null) throw damaged(`${fault} at offset ${batch.baseOffset}`);
       nextOffset = batch.nextOffset;
       length += batch.sizeBytes;
       yield;
     }
-    if (length === 0) throw damaged(this.#keyOf(segment), "no whole batch");
+    if (length === 0) throw damaged("no whole batch");
     return { from: new BatchView(bytes).baseOffset, to: Math.min(nextOffset, to), length };
   }
 
@@ -223,7 +158,7 @@ export class StretchLoader {
     const local = abortedTransactions(log, Math.max(parts.at(-1)!.to, log.logStartOffset), { endOffset: to });
     for (const [index, part] of parts.entries()) {
       if (!part.segment.hasAborted) continue;
-      const aborted = await this.#indexOfAborted(part.segment);
+      const aborted = await this.indexes.aborted(part.segment);
       const endOffset = index === 0 ? Infinity : part.to;
       for (let at = aborted.ceiling(Math.max(from, part.from)); at < aborted.count; at++) {
         const entry = aborted.at(at);
@@ -233,27 +168,6 @@ export class StretchLoader {
     }
     yield* local;
   }
-
-  async #indexOfAborted(segment: SegmentEntry): Promise<TxnIndex> {
-    return this.#aborted.get(segment.id) ??
-      remember(this.#aborted, segment.id, await this.#index(segment, "transaction", TxnIndex.decode));
-  }
-}
-
-function remember<T>(known: Map<string, T>, id: string, value: T): T {
-  if (known.size >= KNOWN_SEGMENTS) known.delete(known.keys().next().value!);
-  known.set(id, value);
-  return value;
-}
-
-function isFault(error: unknown): error is StoreError {
-  return error instanceof DamagedObjectError || error instanceof StoreError && error.isMissing;
-}
-
-/** Without a usable index, a segment is read from its beginning. */
-function withoutIndex(error: unknown): null {
-  if (isFault(error)) return null;
-  throw error;
 }
 
 /**
@@ -264,6 +178,12 @@ function endOfRead(position: number, byteLength: number): number {
   return (Math.floor((position + STRETCH_BYTES / 2) / byteLength) + 1) * byteLength;
 }
 
-function damaged(key: string, what: string): StoreError {
-  return new DamagedObjectError(`read ${key}: the object is damaged: ${what}`);
+/** Why a sound batch is not one of this segment; null when it may be. */
+function strangeness(
+  { lastOffset, crc }: BatchView,
+  { segment, isLast }: { readonly segment: SegmentEntry; readonly isLast: boolean },
+): string | null {
+  const lastCrc = isLast ? fieldsOfId(segment.id)?.lastCrc : undefined;
+  const isOther = lastOffset < segment.baseOffset || lastCrc !== undefined && lastCrc !== crc >>> 0;
+  return isOther ? "a batch of another segment" : null;
 }

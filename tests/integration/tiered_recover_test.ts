@@ -2,6 +2,7 @@
 
 import assert from "node:assert/strict";
 import { createTopics } from "../../src/protocol/messages/19_create_topics.ts";
+import { writeTxnMarkers } from "../../src/protocol/messages/27_write_txn_markers.ts";
 import { batch } from "../harness/batches.ts";
 import { bootstrapOf, temporaryDirectory } from "../harness/broker.ts";
 import { runCommand } from "../harness/command.ts";
@@ -9,6 +10,7 @@ import { eventually, until } from "../harness/eventually.ts";
 import { GroupMember } from "../harness/group_member.ts";
 import { startNode } from "../harness/node.ts";
 import { startNodes } from "../harness/node_cluster.ts";
+import { openTransaction } from "../harness/open_transaction.ts";
 import { check, createTopic, offsetOf, produceTo, readAll } from "../harness/requests.ts";
 import { bucketConfigs, hasNoS3Server, startS3Server } from "../harness/s3_server.ts";
 import { createTiered, fill, filled, readTiered, storedFiles, tieredNode } from "../harness/tiered.ts";
@@ -181,6 +183,86 @@ Deno.test("recover: refuses to write over records whose manifest cannot be read"
   const { code, stderr } = await runCommand(["cluster", "recover", directory, "--from", `file://${folder}`]);
   assert.notEqual(code, 0);
   assert.match(stderr, /orders-.*\/0{18}30-.*rsm-manifest: read manifest: .*remove the object first/);
+});
+
+Deno.test("recover: names segments without batches, and keeps batches without a manifest", async () => {
+  const folder = temporaryDirectory();
+  const settings = { ...tieredNode(folder), ...SETTINGS };
+  const clusterId = await loseCluster(settings, folder);
+  const [first] = storedFiles(folder, ".log");
+  for (
+    const file of [first!, ...storedFiles(folder, "summary.json"), storedFiles(folder, ".rsm-manifest")[3]!]
+  ) {
+    Deno.removeSync(file);
+  }
+  // Without the claim, the names of the objects tell the history.
+  Deno.removeSync(`${folder}/clusters/${clusterId}.writer`);
+  const directory = temporaryDirectory();
+  const { code, stdout, stderr } = await runCommand([
+    "cluster",
+    "recover",
+    directory,
+    "--from",
+    `file://${folder}`,
+  ]);
+  assert.equal(code, 0, stderr);
+  assert.match(stdout, /  30 records \(/);
+  assert.match(stdout, /it goes on at offset 40\n/);
+  assert.match(
+    stdout,
+    /orders-0: offsets 0 to 9, at the beginning\nSegments whose batches are missing.*\n  orders-/,
+  );
+  assert.match(stdout, /whose manifests the cluster builds again: 1\n/);
+  await using node = await startNode({ ...settings, "log.dirs": directory });
+  using client = await WireClient.connect(node.address);
+  await eventually(async () => assert.deepEqual(await readTiered(client, place, 10), filled(10, 40)));
+  await eventually(async () => {
+    const { stdout } = await runCommand(["doctor", "-b", bootstrapOf(node.address)]);
+    assert.match(stdout, /wrong +remote storage: .*offsets 0 to 9 of orders-0 are missing/);
+  });
+});
+
+Deno.test("recover: names a committed transaction whose end is lost, and no aborted one", async () => {
+  const folder = temporaryDirectory();
+  {
+    const settings = {
+      ...tieredNode(folder),
+      ...SETTINGS,
+      "transaction.partition.verification.enable": false,
+    };
+    await using node = await startNode(settings);
+    using client = await WireClient.connect(node.address);
+    for (const topic of ["aborted", "committed"]) {
+      await createTiered(client, topic, { "internal.segment.bytes": "1100" });
+      const { producerId, producerEpoch } = await openTransaction(client, topic, { transactionalId: null });
+      await fill(client, { topic }, 2, 1);
+      const marker = {
+        producerId,
+        producerEpoch,
+        transactionResult: topic === "committed",
+        coordinatorEpoch: 0,
+      };
+      await client.send(writeTxnMarkers, 1, {
+        markers: [{ ...marker, topics: [{ name: topic, partitionIndexes: [0] }] }],
+      });
+    }
+    await until(() => storedFiles(folder, ".rsm-manifest").length === 2, "the first segments");
+    await eventually(() =>
+      assert.ok(storedFiles(folder, ".checkpoint").some((one) => hasText(one, "committed")))
+    );
+  }
+  const { stdout } = await runCommand([
+    "cluster",
+    "recover",
+    temporaryDirectory(),
+    "--from",
+    `file://${folder}`,
+  ]);
+  assert.match(
+    stdout,
+    /Transactions may be incomplete: .*\n  committed-0: the transaction of producer \d+ from offset 0 on/,
+  );
+  assert.doesNotMatch(stdout, /aborted-0: the transaction/);
 });
 
 Deno.test("recover: refuses a directory with data, and storage without a cluster", async () => {

@@ -33,6 +33,8 @@ export class StoreFollower implements StoreRights {
   readonly #parts: BrokerParts & { readonly store: ObjectStore };
   /** Null for the store of an earlier release, which has no list of changes. */
   #versionOf: VersionOf | null = null;
+  /** Counts the times that another history has taken the store over. */
+  #writer = 0;
   #readMs = -Infinity;
   #reading: Promise<void> | null = null;
   readonly #followed = new WeakMap<PartitionTier, Followed>();
@@ -59,7 +61,9 @@ export class StoreFollower implements StoreRights {
     const beganMs = platform.clock.monotonicMs();
     // The history is read last, so that it has the terms of all changes.
     const versionOf = await readChanges(store, clusterId);
-    this.history = await readHistory(store, clusterId);
+    const history = await readHistory(store, clusterId);
+    if (!history.continues(this.history)) this.#writer++;
+    this.history = history;
     this.#versionOf = this.history === History.ANY ? null : versionOf;
     this.#readMs = beganMs;
   }
@@ -68,7 +72,8 @@ export class StoreFollower implements StoreRights {
   async follow(partition: Partition, tier: PartitionTier, store: ObjectStore): Promise<void> {
     await this.confirm();
     const nowMs = this.#parts.platform.clock.monotonicMs();
-    const version = this.#versionOf?.(partition.topicId, partition.index) ?? null;
+    const version = this.#versionOf &&
+      `${this.#writer} ${this.#versionOf(partition.topicId, partition.index)}`;
     const before = this.#followed.get(tier);
     const isSame = version !== null && version === before?.version;
     if (isSame && nowMs < before.dueMs && !tier.isStale) return;

@@ -56,7 +56,9 @@ async function removeOld(
   // Meanwhile the log may have been cut, or be about to be.
   if (log.isBusy || log.truncations !== truncations) return;
   const tooMuch = retentionBytes < 0 ? 0 : endOfSurplus(log, log.sizeBytes - retentionBytes);
-  log.expireTo(Math.max(tooOld, tooMuch), fileDeleteDelayMs);
+  const end = Math.max(tooOld, tooMuch);
+  if (log.giveUpCopied === null || !isTiered(log)) log.expireTo(end, fileDeleteDelayMs);
+  else if (end > log.logStartOffset) log.giveUpCopied(end);
   if (isTiered(log)) await closeOld(log, clock);
   const share = options.maxBytes ?? Infinity;
   if (log.sizeBytes <= share) return;

@@ -6,12 +6,11 @@ import type { Loop } from "../../core/runner.ts";
 import { decodeProducerSnapshot } from "../../log/producers/producer_snapshot.ts";
 import { TxnIndex } from "../../log/txn_index.ts";
 import { baseOffsetOf, INDEXES, LOG, segmentKey } from "../../tier/object_keys.ts";
-import { getIfPresent, type ObjectStore } from "../../tier/object_store.ts";
+import { DamagedObjectError, getIfPresent, type ObjectStore } from "../../tier/object_store.ts";
 import { BatchSurvey } from "../../tier/repair/batch_survey.ts";
 import type { IndexPart, SegmentEntry, TieredSegment } from "../../tier/segment_manifest.ts";
 import { ANY_LINEAGE, gapsIn, type OffsetRange, segmentsInForce } from "../../tier/segments_in_force.ts";
 import type { StoredPartition } from "../../tier/stored_partition.ts";
-import { DamagedObjectError } from "../../tier/stretch_loader.ts";
 
 export interface RecoveredPartition extends StoredPartition {
   /** The segments without a manifest whose batches are sound. The cluster builds their manifests again. */
@@ -49,7 +48,7 @@ export async function recoverPartition(
     try {
       const { survey, segment } = await BatchSurvey.of(
         store,
-        { key: key.slice(0, -LOG.length), sizeBytes },
+        { key: key.slice(0, -LOG.length), sizeBytes, hasManifest: false },
         loop,
       );
       if (segment.endOffset > stored.deletedTo) surveys.set(segment, survey);
@@ -121,7 +120,7 @@ async function transactionsAtEnd(
   } catch (error) {
     if (!(error instanceof DecodeError)) throw error;
     return transactionsOfSurvey(
-      (await BatchSurvey.of(store, { key, sizeBytes: segment.sizeBytes }, loop)).survey,
+      (await BatchSurvey.of(store, { key, sizeBytes: segment.sizeBytes, hasManifest: true }, loop)).survey,
     );
   }
 }

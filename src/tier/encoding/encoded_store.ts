@@ -13,6 +13,8 @@ import { BACKUP } from "../backup/backup_keys.ts";
 import { INDEXES, LOG, MANIFEST } from "../object_keys.ts";
 import {
   contentOf,
+  DamagedObjectError,
+  getIfPresent,
   type ObjectContent,
   type ObjectRange,
   type ObjectStore,
@@ -22,6 +24,7 @@ import { StoreLayer } from "../store_layer.ts";
 import { type ChunkIndex, contentBytesOf } from "./chunk_index.ts";
 import { ChunkedContent, type ChunkFormat, decodeChunk } from "./chunks.ts";
 import { encodedManifest, plainManifest, type SegmentEncoding } from "./encoded_manifest.ts";
+import { encodingCopyIn, withEncodingCopy } from "./encoding_copy.ts";
 import type { KeyRing } from "./key_ring.ts";
 import { openObject, sealObject } from "./sealed_object.ts";
 import { KEY_BYTES, NONCE_BYTES, seal, type SegmentCipher, unseal } from "./segment_cipher.ts";
@@ -53,6 +56,7 @@ interface KnownSegment extends SegmentEncoding {
 
 interface Written extends ChunkFormat {
   readonly chunks: ChunkIndex;
+  readonly encryption: SegmentEncoding["encryption"];
 }
 
 export class EncodedStore extends StoreLayer {
@@ -95,6 +99,17 @@ export class EncodedStore extends StoreLayer {
     }
     this.#know(segmentOf(key), encoding);
     return plain;
+  }
+
+  override async openWithoutManifest(key: string): Promise<number | null> {
+    const indexes = await getIfPresent(this.below, key + INDEXES);
+    try {
+      const encoding = indexes && encodingCopyIn(indexes);
+      if (encoding !== null) this.#know(key, encoding);
+    } catch (error) {
+      throw error instanceof DecodeError ? new DamagedObjectError(key + INDEXES, error.message) : error;
+    }
+    return this.#encoded.get(key)?.chunks.totalBytes ?? null;
   }
 
   #know(segment: string, encoding: SegmentEncoding): void {
@@ -194,9 +209,12 @@ export class EncodedStore extends StoreLayer {
       const sealed = written.cipher === null
         ? bytes
         : await this.#sealed(written.cipher, bytes, content.parts);
-      return await this.below.put(key, contentOf(sealed));
+      return await this.below.put(
+        key,
+        contentOf(bytes.length === 0 ? bytes : withEncodingCopy(sealed, written)),
+      );
     }
-    const manifest = this.#encodedManifest(bytes, written, known);
+    const manifest = encodedManifest(bytes, written);
     await this.below.put(key, contentOf(manifest));
     this.#written.delete(segment);
     this.#know(segment, plainManifest(manifest).encoding!);
@@ -204,7 +222,7 @@ export class EncodedStore extends StoreLayer {
 
   /** A segment's records as they are stored. */
   async #encode(segment: string, content: ObjectContent): Promise<ObjectContent> {
-    const { format: { compression, keyPairId, chunkBytes }, randomBytes, loop } = this.#parts;
+    const { format: { compression, keyPairId, chunkBytes }, keys, randomBytes, loop } = this.#parts;
     const isCompressed = compression === "always" ||
       compression === "unless-batches-are" && !await isFirstBatchCompressed(content);
     if (!isCompressed && keyPairId === null) return content;
@@ -213,7 +231,8 @@ export class EncodedStore extends StoreLayer {
       : { dataKey: randomBytes(KEY_BYTES), aad: randomBytes(KEY_BYTES) };
     const format = { isCompressed, cipher };
     const chunked = await ChunkedContent.of(content, { ...format, chunkBytes, randomBytes, loop });
-    this.#written.set(segment, { ...format, chunks: chunked.index });
+    const encryption = cipher && { dataKey: keys.wrap(keyPairId!, cipher.dataKey), aad: cipher.aad };
+    this.#written.set(segment, { ...format, encryption, chunks: chunked.index });
     return chunked;
   }
 
@@ -231,17 +250,6 @@ export class EncodedStore extends StoreLayer {
       if (length > 0) sealed.push(await seal(cipher, randomBytes(NONCE_BYTES), part, loop));
     }
     return concatenate(sealed);
-  }
-
-  #encodedManifest(
-    plain: Uint8Array,
-    { isCompressed, cipher, chunks }: Written,
-    known?: KnownSegment,
-  ): Uint8Array {
-    const { keys, format: { keyPairId } } = this.#parts;
-    const encryption = known?.encryption ??
-      (cipher && { dataKey: keys.wrap(keyPairId!, cipher.dataKey), aad: cipher.aad });
-    return encodedManifest(plain, { chunks, isCompressed, encryption });
   }
 
   override async remove(key: string): Promise<void> {

@@ -6,7 +6,7 @@
 import { DecodeError } from "../../core/errors.ts";
 import { checkpointNumber, decodeCheckpoint, encodeCheckpoint } from "../../log/checkpoint_file.ts";
 import { offsetOfStart, stemOf } from "../object_keys.ts";
-import { getIfPresent, type ObjectStore, type StoredObject, StoreError } from "../object_store.ts";
+import { DamagedObjectError, getIfPresent, type ObjectStore, type StoredObject } from "../object_store.ts";
 import type { SegmentEntry } from "../segment_manifest.ts";
 import { startOf } from "../segments_in_force.ts";
 
@@ -29,7 +29,7 @@ export async function readDiscards(store: ObjectStore, { key, sizeBytes }: Store
     return new Map(entries.map(([stem, offset]) => [stem!, checkpointNumber(offset)]));
   } catch (error) {
     if (!(error instanceof DecodeError)) throw error;
-    throw new StoreError(`read ${key}: the object is damaged: ${error.message}`);
+    throw new DamagedObjectError(key, error.message);
   }
 }
 

@@ -63,6 +63,11 @@ export class History {
     return this === History.ANY || term === NO_TERM || this.#terms.has(term) || isForgotten(term, this.terms);
   }
 
+  /** Whether this history goes on from an earlier one, and has discarded nothing of it. */
+  continues(earlier: History): boolean {
+    return earlier === this || earlier.terms.every((term) => this.has(term));
+  }
+
   /** Whether an object belongs to this history. */
   owns(key: string): boolean {
     return this.has(termOfKey(key));

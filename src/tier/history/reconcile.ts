@@ -1,8 +1,9 @@
 /** A new leader makes its log and its store agree, before it copies or gives up anything. */
 
 import type { Logger } from "../../core/logger.ts";
-import { stemOf } from "../object_keys.ts";
-import { StoreError } from "../object_store.ts";
+import { baseOffsetOf, LOG, stemOf } from "../object_keys.ts";
+import { DamagedObjectError, StoreError } from "../object_store.ts";
+import { BatchSurvey } from "../repair/batch_survey.ts";
 import type { SegmentEntry } from "../segment_manifest.ts";
 import { ANY_LINEAGE, segmentsInForce } from "../segments_in_force.ts";
 import type { StoredSegments } from "../stored_segments.ts";
@@ -42,16 +43,32 @@ export async function discardDiverging(parts: Reconciliation): Promise<void> {
   );
 }
 
-/** Where the partition ends by its store alone. */
-function storedEnd({ all, start }: StoredSegments): number {
-  return Math.max(start, segmentsInForce(all, ANY_LINEAGE).at(-1)?.to ?? 0);
+/** Where the partition ends by its store alone. The newest batches may lack their manifest. */
+async function storedEnd({ store, stored, log }: Reconciliation): Promise<number> {
+  let end = Math.max(stored.start, segmentsInForce(stored.all, ANY_LINEAGE).at(-1)?.to ?? 0);
+  for (const [key, { objects: { [LOG]: batches }, isRepairable }] of stored.incomplete) {
+    if (!isRepairable || batches === undefined || baseOffsetOf(key) < end || stored.isDiscarded(key)) {
+      continue;
+    }
+    try {
+      const surveyed = { key, sizeBytes: batches.sizeBytes, hasManifest: false };
+      end = Math.max(end, (await BatchSurvey.of(store, surveyed, log.context)).segment.endOffset);
+    } catch (error) {
+      if (!(error instanceof DamagedObjectError)) throw error;
+      // Its first offset is reported as missing, and the object stays.
+      end = baseOffsetOf(key) + 1;
+    }
+  }
+  return end;
 }
 
 /** Has a log that was lost go on behind its stored records, whose offsets new records would take otherwise. */
-export async function continueBehindStore({ stored, log, logger }: Reconciliation): Promise<void> {
-  const endOffset = storedEnd(stored);
+export async function continueBehindStore(parts: Reconciliation): Promise<void> {
+  const { log, logger } = parts;
+  const endOffset = await storedEnd(parts);
   const { latestEpoch } = log.epochs;
   if (endOffset === 0) return;
+  if (!parts.isLeader() || log.isBusy) throw new StoreError(`${log.name} may have another leader`);
   await log.truncateFullyAndStartAt(endOffset);
   log.beginEpoch(latestEpoch);
   logger.warn("a log is empty, and goes on behind its records in remote storage; newer records are lost", {

@@ -12,12 +12,20 @@ import { DiskError } from "../../platform/disk.ts";
 import { type BatchView, NO_TIMESTAMP } from "../../records/batch.ts";
 import { ObjectFile } from "../inspect/stored_files.ts";
 import { baseOffsetOf, idOfKey, LOG } from "../object_keys.ts";
-import { type ObjectStore, StoreError } from "../object_store.ts";
+import { DamagedObjectError, type ObjectStore, StoreError } from "../object_store.ts";
 import type { SegmentEntry } from "../segment_manifest.ts";
-import { DamagedObjectError } from "../stretch_loader.ts";
 
 /** Kafka's default of `index.interval.bytes`. */
 const INDEX_INTERVAL_BYTES = 4096;
+
+export interface SurveyedSegment {
+  /** Without suffix. */
+  readonly key: string;
+  /** The size of the batches by the manifest; without one, the size of their object. */
+  readonly sizeBytes: number;
+  /** Whether its manifest was read just before. */
+  readonly hasManifest: boolean;
+}
 
 export class BatchSurvey {
   readonly offsets: OffsetIndex;
@@ -39,14 +47,16 @@ export class BatchSurvey {
   }
 
   /**
-   * Surveys the segment with this key, without suffix. Throws {@link DamagedObjectError} unless it consists of sound
+   * Surveys a segment. Throws {@link DamagedObjectError} unless it consists of sound
    * batches, and StoreError.
    */
   static async of(
     store: ObjectStore,
-    { key, sizeBytes }: { readonly key: string; readonly sizeBytes: number },
+    { key, sizeBytes: storedBytes, hasManifest }: SurveyedSegment,
     loop: Loop,
   ): Promise<{ readonly survey: BatchSurvey; readonly segment: SegmentEntry }> {
+    const decodedBytes = hasManifest ? null : await store.openWithoutManifest?.(key) ?? null;
+    const sizeBytes = decodedBytes ?? storedBytes;
     const [baseOffset, id] = [baseOffsetOf(key), idOfKey(key)];
     const survey = new BatchSurvey(baseOffset);
     const scan = scanSegment(new ObjectFile(store, key + LOG, sizeBytes), {
@@ -58,7 +68,7 @@ export class BatchSurvey {
     try {
       const { end, fault } = await runSteps(scan, { loop, what: "tier: survey a segment" });
       if (fault !== null || end === 0 || id === null) {
-        throw new DamagedObjectError(`read ${key}${LOG}: ${fault ?? "no segment"} at byte ${end}`);
+        throw new DamagedObjectError(key + LOG, `${fault ?? "no segment"} at byte ${end}`);
       }
     } catch (error) {
       if (!(error instanceof DiskError)) throw error;
@@ -67,7 +77,11 @@ export class BatchSurvey {
     survey.times.maybeAppend(survey.#newest.timestamp, survey.#newest.offset);
     const segment = {
       ...{ id, baseOffset, sizeBytes, endOffset: survey.#nextOffset, epochs: survey.epochs.entries },
-      ...{ maxTimestampMs: toNumber(survey.#newest.timestamp), hasAborted: false, isEncoded: false },
+      ...{
+        maxTimestampMs: toNumber(survey.#newest.timestamp),
+        hasAborted: false,
+        isEncoded: decodedBytes !== null,
+      },
     };
     return { survey, segment };
   }

@@ -1,16 +1,17 @@
 /** Builds the indexes and the manifest of a stored segment again, from its batches. */
 
-import { DecodeError } from "../../core/errors.ts";
 import type { NodeId } from "../../core/ids.ts";
 import type { PartitionLog } from "../../log/partition_log.ts";
 import { ProducerSnapshotWriter } from "../../log/producers/producer_snapshot.ts";
 import { TxnIndex } from "../../log/txn_index.ts";
 import { batches } from "../../records/batch.ts";
 import { readLocal } from "../history/log_comparison.ts";
-import { INDEXES, MANIFEST, type TieredPartition } from "../object_keys.ts";
-import { contentOf, getIfPresent, type ObjectStore } from "../object_store.ts";
+import { INDEXES, LOG, MANIFEST, type TieredPartition } from "../object_keys.ts";
+import { contentOf, hasObject, type ObjectStore, StoreError } from "../object_store.ts";
+import type { SegmentObjects } from "../partition_objects.ts";
+import { readManifests } from "../read_manifests.ts";
 import { joinIndexes } from "../segment_copy.ts";
-import { decodeManifest, encodeManifest, type SegmentEntry } from "../segment_manifest.ts";
+import { encodeManifest, type SegmentEntry } from "../segment_manifest.ts";
 import type { Stretch } from "../stretch.ts";
 import type { StretchLoader } from "../stretch_loader.ts";
 import { BatchSurvey } from "./batch_survey.ts";
@@ -26,8 +27,8 @@ export interface RepairParts {
 export interface SegmentToRepair {
   /** Without suffix. */
   readonly key: string;
-  /** The size of its batches. */
-  readonly sizeBytes: number;
+  /** Its objects in the last listing. */
+  readonly objects: SegmentObjects;
   /** As its manifest described it, if that is known. */
   readonly known: SegmentEntry | undefined;
 }
@@ -35,11 +36,12 @@ export interface SegmentToRepair {
 /** Resolves with the segment when its objects are stored. Throws StoreError. */
 export async function repairSegment(parts: RepairParts, damaged: SegmentToRepair): Promise<SegmentEntry> {
   const { store, partition, brokerId, log } = parts;
-  const { key } = damaged;
-  const stored = await readManifest(store, key);
+  const { key, objects } = damaged;
+  const stored = await readManifest(store, damaged);
   const known = stored ?? damaged.known;
-  const sizeBytes = known?.sizeBytes ?? damaged.sizeBytes;
-  const { survey, segment: found } = await BatchSurvey.of(store, { key, sizeBytes }, log.context);
+  const sizeBytes = known?.sizeBytes ?? objects[LOG]?.sizeBytes ?? 0;
+  const surveyed = { key, sizeBytes, hasManifest: stored !== undefined };
+  const { survey, segment: found } = await BatchSurvey.of(store, surveyed, log.context);
   const segment = known ?? found;
   await findMarkers(parts, survey, segment.endOffset);
   const { indexes, ranges } = joinIndexes({
@@ -54,23 +56,22 @@ export async function repairSegment(parts: RepairParts, damaged: SegmentToRepair
     ...segment,
     ...{ indexes: ranges, hasAborted: ranges.transaction !== null },
   };
-  const objects = [[INDEXES, indexes], [MANIFEST, contentOf(encodeManifest(partition, repaired))]] as const;
-  // The missing object is stored last. So no reader combines an old one with a new one, even after a crash.
-  for (const [suffix, content] of stored === null ? objects : objects.toReversed()) {
-    await store.put(key + suffix, content);
-  }
+  // One of the two is unusable until the last request. So no reader combines an old one with a new one.
+  await store.put(key + INDEXES, stored === undefined ? indexes : contentOf(new Uint8Array(0)));
+  await store.put(key + MANIFEST, contentOf(encodeManifest(partition, repaired)));
+  if (stored !== undefined) await store.put(key + INDEXES, indexes);
   return repaired;
 }
 
-/** Null when it is missing or damaged. */
-async function readManifest(store: ObjectStore, key: string): Promise<SegmentEntry | null> {
-  try {
-    const bytes = await getIfPresent(store, key + MANIFEST);
-    return bytes && decodeManifest(bytes);
-  } catch (error) {
-    if (error instanceof DecodeError) return null;
-    throw error;
-  }
+/** Undefined when it is missing or damaged. */
+async function readManifest(
+  store: ObjectStore,
+  { key, objects }: SegmentToRepair,
+): Promise<SegmentEntry | undefined> {
+  const listed = objects[MANIFEST];
+  if (listed !== undefined) return (await readManifests(store, [listed])).segments.get(key);
+  if (!await hasObject(store, key + MANIFEST)) return undefined;
+  throw new StoreError(`repair ${key}: its manifest is not listed yet`);
 }
 
 /** Reads on from `offset`, in the store and on the disk, until the segment's open transactions have ended. */

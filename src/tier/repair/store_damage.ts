@@ -2,10 +2,10 @@
 
 import type { Logger } from "../../core/logger.ts";
 import { baseOffsetOf } from "../object_keys.ts";
+import { DamagedObjectError } from "../object_store.ts";
 import type { SegmentEntry } from "../segment_manifest.ts";
 import { gapsIn, type OffsetRange, type SegmentInForce } from "../segments_in_force.ts";
 import type { StoredSegments } from "../stored_segments.ts";
-import { DamagedObjectError } from "../stretch_loader.ts";
 import { type RepairParts, repairSegment } from "./segment_repair.ts";
 
 /** A report names this many ranges. */
@@ -35,8 +35,11 @@ export class StoreDamage {
     this.#parts = parts;
   }
 
-  onFault(key: string, { message }: DamagedObjectError): void {
+  /** Notes that the batches of a segment are damaged. False when that was known. */
+  onFault(key: string, { message }: DamagedObjectError): boolean {
+    const isNew = !this.#faults.has(key);
     this.#faults.set(key, message);
+    return isNew;
   }
 
   /** Forgets the faults, because somebody may have put good copies in their place. Reads find the others again. */
@@ -83,18 +86,21 @@ export class StoreDamage {
     const { stored, logger } = this.#parts;
     // The newest first: the markers of a segment's transactions may be in the next ones.
     const [next] = [...stored.incomplete]
-      .filter(([key, { logBytes }]) =>
-        logBytes !== null && !this.#unusable.has(key) && this.#isNeeded(key, state)
+      .filter(([key, { isRepairable }]) =>
+        isRepairable && !this.#unusable.has(key) && this.#isNeeded(key, state)
       )
       .sort(([a], [b]) => baseOffsetOf(b) - baseOffsetOf(a));
     if (next === undefined) return false;
-    const [key, { logBytes }] = next;
+    const [key, { objects }] = next;
     try {
-      const damaged = { key, sizeBytes: logBytes!, known: stored.get(key) };
+      const damaged = { key, objects, known: stored.get(key) };
       stored.add(await repairSegment({ ...this.#parts, log: state.log }, damaged));
-      logger.warn("built the indexes and the manifest of a stored segment again: one of them was missing", {
-        key,
-      });
+      logger.warn(
+        "built the indexes and the manifest of a stored segment again: one of them was missing or damaged",
+        {
+          key,
+        },
+      );
     } catch (error) {
       if (!(error instanceof DamagedObjectError)) throw error;
       this.#unusable.add(key);
@@ -110,7 +116,8 @@ export class StoreDamage {
   /** Batches without a manifest are usually those of a failed copy. They count only where records are missing. */
   #isNeeded(key: string, { inForce, missing }: TierState): boolean {
     const { stored } = this.#parts;
-    if (stored.get(key) !== undefined) return inForce.some(({ segment }) => stored.keyOf(segment) === key);
+    const known = stored.get(key);
+    if (known !== undefined) return known.endOffset > stored.start;
     const baseOffset = baseOffsetOf(key);
     return missing.some(({ from, to }) =>
       baseOffset < to && baseOffset >= (inForce.findLast((part) => part.to <= from)?.segment.baseOffset ?? 0)

@@ -197,3 +197,24 @@ Deno.test("encoded store: what is beside the segments is encrypted with them, ea
   await assert.rejects(sealing.get(second), /2\.checkpoint: it was changed, or encrypted with another key/);
   await assert.rejects(storeOn(inner, plain, []).get(first), /encrypted with the key pair "key1"/);
 });
+
+Deno.test("tier: a compressed and encrypted segment gets its manifest again, or its indexes", async () => {
+  for (const suffix of [".rsm-manifest", ".indexes"]) {
+    const [inner, disk, log] = [new MemoryStore(), new CrashDisk(), await logOf(4)];
+    const leader = () =>
+      tierOn(disk, log, storeOn(inner, { chunkBytes: 100, compression: "always", keyPairId: "key1" }));
+    await work(leader());
+    log.raiseLogStartOffset(log.copiedTo);
+    const before = [...inner.objects.keys()].sort();
+    // The second time, the objects are those that were built again.
+    for (let count = 0; count < 2; count++) {
+      inner.objects.delete(before.filter((key) => key.endsWith(suffix))[1]!);
+      await work(leader());
+      assert.deepEqual([...inner.objects.keys()].sort(), before);
+      const next = leader();
+      const found = await next.offsetForTimestamp(1_010);
+      assert.equal(typeof found === "object" && found?.offset, 10);
+      assert.deepEqual([(await readStored(next, 0, 30)).length, next.isStale], [30, false]);
+    }
+  }
+});

@@ -1,0 +1,73 @@
+/**
+ * Gives up the segments of a disk that its retention has released. The store is asked first whether it still has their
+ * batches: an object may have disappeared since it was listed, and then the disk has the only copy.
+ */
+
+import type { Logger } from "../core/logger.ts";
+import type { PartitionLog } from "../log/partition_log.ts";
+import { hasAllBatches } from "./listed_segments.ts";
+import { segmentKey, type TieredPartition } from "./object_keys.ts";
+import { type ObjectStore, StoreError } from "./object_store.ts";
+import type { SegmentInForce } from "./segments_in_force.ts";
+
+export interface DiskReleaseParts {
+  readonly store: ObjectStore;
+  readonly partition: TieredPartition;
+  readonly logger: Logger;
+  /** An object is missing, or the request for it has failed. */
+  readonly onProblem: (error: StoreError) => void;
+}
+
+export class DiskRelease {
+  /** Why the last request failed; null when it did not. */
+  failure: string | null = null;
+  readonly #parts: DiskReleaseParts;
+  #isRunning = false;
+
+  constructor(parts: DiskReleaseParts) {
+    this.#parts = parts;
+  }
+
+  /** Raises the log's start offset up to `offset`. Does nothing while an earlier call is running. */
+  async run(log: PartitionLog, inForce: readonly SegmentInForce[], offset: number): Promise<void> {
+    if (this.#isRunning) return;
+    this.#isRunning = true;
+    try {
+      await this.#release(log, inForce, offset);
+      this.failure = null;
+    } catch (error) {
+      if (!(error instanceof StoreError)) throw error;
+      const reason = error.message;
+      if (reason !== this.failure) {
+        this.#parts.logger.warn("the disk keeps a segment whose copy is not confirmed", {
+          partition: log.name,
+          reason,
+        });
+      }
+      this.failure = reason;
+      this.#parts.onProblem(error);
+    } finally {
+      this.#isRunning = false;
+    }
+  }
+
+  async #release(log: PartitionLog, inForce: readonly SegmentInForce[], offset: number): Promise<void> {
+    const { store, partition } = this.#parts;
+    const { truncations } = log;
+    let confirmedTo = log.logStartOffset;
+    for (const { segment, from, to } of inForce) {
+      if (to <= confirmedTo) continue;
+      if (from > confirmedTo || confirmedTo >= offset) return;
+      const key = segmentKey(partition, segment.baseOffset, segment.id);
+      if (!await hasAllBatches(store, key, segment)) {
+        throw new StoreError(`${key} is missing`, { isMissing: true });
+      }
+      confirmedTo = to;
+      const end = Math.min(to, offset, log.copiedTo);
+      if (log.isBusy || log.truncations !== truncations || end <= log.logStartOffset) return;
+      // The segments of the disk may end elsewhere than the stored ones.
+      const whole = end === offset ? end : log.segments.list[log.segments.indexOf(end)]!.baseOffset;
+      log.expireTo(whole, log.config.fileDeleteDelayMs);
+    }
+  }
+}

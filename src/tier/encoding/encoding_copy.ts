@@ -1,0 +1,30 @@
+/**
+ * A second copy of a segment's encoding, behind its indexes. Without it, the loss of a manifest would make the batches
+ * unreadable. Aiven's plugin reads the indexes by their ranges, and never gets there.
+ */
+
+import { concatenate, encodeUtf8 } from "../../core/bytes.ts";
+import { isSameList } from "../../core/lists.ts";
+import { encodedManifest, plainManifest, type SegmentEncoding } from "./encoded_manifest.ts";
+
+const MARK = encodeUtf8("sluice-encoding-1");
+const LENGTH_BYTES = 4;
+
+/** The indexes, then a manifest that has only the encoding, its length and a mark. */
+export function withEncodingCopy(
+  indexes: Uint8Array,
+  encoding: Omit<SegmentEncoding, "indexes">,
+): Uint8Array {
+  const manifest = encodedManifest(encodeUtf8('{"segmentIndexes":{}}'), encoding);
+  const length = new Uint8Array(LENGTH_BYTES);
+  new DataView(length.buffer).setUint32(0, manifest.length);
+  return concatenate([indexes, manifest, length, MARK]);
+}
+
+/** Null when the object has no copy. Throws DecodeError. */
+export function encodingCopyIn(object: Uint8Array): SegmentEncoding | null {
+  const end = object.length - MARK.length - LENGTH_BYTES;
+  if (end < 0 || !isSameList(object.subarray(end + LENGTH_BYTES), MARK)) return null;
+  const length = new DataView(object.buffer, object.byteOffset + end).getUint32(0);
+  return plainManifest(object.subarray(Math.max(0, end - length), end)).encoding;
+}

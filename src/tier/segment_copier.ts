@@ -1,0 +1,67 @@
+/** Chooses the next closed segment of a leader's log, and copies it when it is due. */
+
+import type { NodeId } from "../core/ids.ts";
+import { sum } from "../core/lists.ts";
+import type { PartitionLog } from "../log/partition_log.ts";
+import { writtenMs } from "../log/retention/retention.ts";
+import type { Segment } from "../log/segment.ts";
+import type { TieredPartition } from "./object_keys.ts";
+import { StoreError } from "./object_store.ts";
+import { type RemovalParts, removeSegment } from "./removal.ts";
+import { copySegment } from "./segment_copy.ts";
+import type { TieredSegment } from "./segment_manifest.ts";
+import type { StoredSegments } from "./stored_segments.ts";
+
+export interface CopierParts extends RemovalParts {
+  readonly partition: TieredPartition;
+  readonly stored: StoredSegments;
+  readonly brokerId: NodeId;
+  readonly isEncoding: boolean;
+  /** Resolves when so many bytes may be copied. */
+  readonly copyTurn: (bytes: number) => Promise<void>;
+  /** Whether this broker still leads the partition. */
+  readonly isWanted: () => boolean;
+}
+
+/** The closed segments that wait for their copy. */
+export function uncopiedSegments(log: PartitionLog): Segment[] {
+  if (log.config.tier?.isCopyDisabled === true) return [];
+  return log.segments.list.filter((one) => one !== log.active && log.endOf(one) > log.copiedTo);
+}
+
+/**
+ * Copies the next closed segment that ends below the last stable offset. Null when there is none. Throws StoreError and
+ * DiskError.
+ */
+export async function copyNextSegment(log: PartitionLog, parts: CopierParts): Promise<TieredSegment | null> {
+  const { store, partition, stored, brokerId, clock, rights } = parts;
+  const { truncations } = log;
+  if (log.config.tier?.isCopyDisabled === true) return null;
+  const segment = log.segments.list[log.segments.indexOf(log.copiedTo)]!;
+  if (log.isBusy || segment === log.active || log.endOf(segment) > log.lastStableOffset) return null;
+  if (!await isDue(log, segment, parts)) return null;
+  await parts.copyTurn(segment.sizeBytes);
+  if (!parts.isWanted() || log.truncations !== truncations) return null;
+  if (log.damage !== null) {
+    throw new StoreError(
+      `the log is damaged, and is not copied: ${log.damage}; have a broker lead that has another replica`,
+    );
+  }
+  const untilMs = clock.monotonicMs() + parts.times.copyMs;
+  return await copySegment(store, {
+    ...{ log, segment, brokerId, partition, isEncoded: parts.isEncoding },
+    newId: (lastCrc) => stored.newId(lastCrc),
+    isWanted: () => parts.isWanted() && clock.monotonicMs() < untilMs,
+    // A sweep removes it later, if this node may not yet.
+    remove: async (key, reason) => {
+      if (rights.mayRemove(key)) await removeSegment(parts, key, reason);
+    },
+  });
+}
+
+async function isDue(log: PartitionLog, segment: Segment, { clock }: CopierParts): Promise<boolean> {
+  const { copyLagMs, copyLagBytes } = log.config.tier ?? { copyLagMs: Infinity, copyLagBytes: Infinity };
+  const later = log.segments.list.filter(({ baseOffset }) => baseOffset > segment.baseOffset);
+  if (sum(later.map(({ sizeBytes }) => sizeBytes)) >= copyLagBytes) return true;
+  return copyLagMs === 0 || clock.wallMs() - await writtenMs(log, segment) >= copyLagMs;
+}

@@ -1,0 +1,242 @@
+/** Objects that are missing, damaged, there twice or somebody else's: sound batches are read, and the rest is named. */
+
+import assert from "node:assert/strict";
+import { silentLogger } from "../../../src/core/logger.ts";
+import { enforceRetention } from "../../../src/log/retention/retention.ts";
+import { setBaseOffset } from "../../../src/records/batch.ts";
+import { txnMarkerBatch } from "../../../src/records/txn_marker.ts";
+import { INDEXES, LOG, MANIFEST, SUMMARY } from "../../../src/tier/object_keys.ts";
+import type { ObjectStore } from "../../../src/tier/object_store.ts";
+import { StoreLayer } from "../../../src/tier/store_layer.ts";
+import { TIER_TIMES } from "../../../src/tier/tier_times.ts";
+import { CrashDisk } from "../../harness/crash_disk.ts";
+import { until } from "../../harness/eventually.ts";
+import { appended, batchOf } from "../../harness/log_world.ts";
+import { MemoryStore } from "../../harness/memory_store.ts";
+import { fillLog, logOf, readStored, sweep, tierOn, time, work } from "../../harness/tier_world.ts";
+
+const range = (from: number, to: number) => Array.from({ length: to - from }, (_, index) => from + index);
+
+/** A partition whose first 40 records are only in the store, in four segments. */
+async function storedPartition(prepared?: Awaited<ReturnType<typeof logOf>>) {
+  const [store, log] = [new MemoryStore(), prepared ?? await logOf(5)];
+  const lines: string[] = [];
+  const say = (message: string, fields = {}) => void lines.push(`${message} ${JSON.stringify(fields)}`);
+  const logger = { ...silentLogger, info: say, warn: say };
+  const leader = (of: ObjectStore = store) =>
+    tierOn(new CrashDisk(), log, of, undefined, undefined, { logger });
+  await work(leader());
+  log.raiseLogStartOffset(log.copiedTo);
+  const keys = (suffix: string) => [...store.objects.keys()].filter((key) => key.endsWith(suffix)).sort();
+  return { store, objects: store.objects, log, lines, leader, keys };
+}
+
+for (const suffixes of [[INDEXES], [MANIFEST], [INDEXES, MANIFEST]]) {
+  Deno.test(`tier: a segment without ${suffixes.join(" and ")} gets them again, wherever it is`, async () => {
+    for (const [at, hasSummary] of [0, 1, 3].flatMap((at) => [[at, true], [at, false]] as const)) {
+      const { objects, leader, keys, lines } = await storedPartition();
+      const before = [...objects.keys()].sort();
+      for (const suffix of suffixes) objects.delete(keys(suffix)[at]!);
+      if (!hasSummary) objects.delete(keys(SUMMARY)[0]!);
+      const tier = leader();
+      await work(tier);
+      await sweep(tier);
+      assert.deepEqual([...objects.keys()].sort(), before);
+      assert.equal(lines.filter((line) => line.startsWith("built the indexes")).length, 1);
+      const next = leader();
+      await work(next);
+      assert.deepEqual([next.startOffset, next.sample.failure], [0, null]);
+      assert.deepEqual(await readStored(next, at * 10 + 5, 40), range(at * 10 + 5, 40));
+      const found = await next.offsetForTimestamp(1_000 + at * 10);
+      assert.equal(typeof found === "object" && found?.offset, at * 10);
+    }
+  });
+}
+
+Deno.test("tier: indexes and manifests that are cut short or overwritten are built again", async () => {
+  const damages = [
+    (bytes: Uint8Array) => bytes.subarray(0, 0),
+    (bytes: Uint8Array) => bytes.subarray(0, 5),
+    (bytes: Uint8Array) => bytes.map(() => 255),
+  ];
+  for (
+    const [suffix, damage] of [INDEXES, MANIFEST].flatMap((one) =>
+      damages.map((each) => [one, each] as const)
+    )
+  ) {
+    const { objects, leader, keys, lines } = await storedPartition();
+    const key = keys(suffix)[1]!;
+    objects.set(key, damage(objects.get(key)!));
+    const tier = leader();
+    const found = await tier.offsetForTimestamp(1_010);
+    assert.equal(typeof found === "object" && found?.offset, 10);
+    await work(tier);
+    assert.equal(
+      lines.filter((line) => line.startsWith("built the indexes")).length,
+      1,
+      `${suffix} ${damage}`,
+    );
+    await tier.offsetForTimestamp(1_010);
+    assert.deepEqual([tier.isStale, tier.sample.failure], [false, null]);
+  }
+});
+
+Deno.test("tier: indexes that are built again hide a transaction that was aborted in a later segment", async () => {
+  const log = await logOf(0);
+  const values = Array.from({ length: 10 }, () => ".".repeat(20));
+  for (const producerId of [7, 8]) {
+    const options = { producerId, producerEpoch: 0, baseSequence: 0, isTransactional: true };
+    appended(log.append(batchOf(values, options), { leaderEpoch: 0 }));
+  }
+  fillLog(log, 1);
+  for (const producerId of [7, 8]) {
+    const ended = {
+      producerId,
+      producerEpoch: 0,
+      coordinatorEpoch: 0,
+      committed: producerId === 8,
+      timestamp: 1,
+    };
+    appended(log.append(txnMarkerBatch(ended), { leaderEpoch: 0, origin: "coordinator" }));
+  }
+  fillLog(log, 2);
+  const { objects, leader, keys } = await storedPartition(log);
+  for (const key of [...keys(INDEXES), ...keys(MANIFEST), ...keys(SUMMARY)]) objects.delete(key);
+  const tier = leader();
+  await work(tier);
+  const abortedAt = async (offset: number) =>
+    (await tier.reads.stretchAt(offset)).abortedBetween(offset, offset + 10).map((
+      one,
+    ) => [one.producerId, one.firstOffset]);
+  assert.deepEqual([await abortedAt(0), await abortedAt(10)], [[[7, 0]], []]);
+});
+
+Deno.test("tier: missing batches are named and not passed over, and count again when they are back", async () => {
+  const losses = [[LOG], [LOG, INDEXES, MANIFEST]];
+  for (const [at, suffixes] of [0, 2, 3].flatMap((at) => losses.map((one) => [at, one] as const))) {
+    const { objects, leader, keys } = await storedPartition();
+    const lost = suffixes.map((suffix) => keys(suffix)[at]!).map((key) => [key, objects.get(key)!] as const);
+    for (const [key] of lost) objects.delete(key);
+    const left = objects.size;
+    await work(leader());
+    const tier = leader();
+    await sweep(tier);
+    await sweep(tier);
+    assert.deepEqual([tier.startOffset, objects.size, tier.sample.missingOffsets], [0, left, 10]);
+    assert.equal(
+      tier.sample.failure,
+      `offsets ${at * 10} to ${at * 10 + 9} of orders-0 are missing in remote storage`,
+    );
+    await assert.rejects(readStored(tier, 0, 40), /is not stored/);
+    for (const [key, bytes] of lost) objects.set(key, bytes);
+    time.advance(TIER_TIMES.listingMs);
+    await work(tier);
+    assert.deepEqual([await readStored(tier, 0, 40), tier.sample.failure], [range(0, 40), null]);
+  }
+});
+
+Deno.test("tier: batches that are cut short are named", async () => {
+  const { objects, leader, keys } = await storedPartition();
+  objects.set(keys(LOG)[1]!, objects.get(keys(LOG)[1]!)!.subarray(0, 100));
+  const tier = leader();
+  await work(tier);
+  assert.match(tier.sample.failure!, /^offsets 10 to 19 /);
+});
+
+Deno.test("tier: a partition whose whole folder is gone begins later, and says so until it is trimmed", async () => {
+  const { objects, leader } = await storedPartition();
+  objects.clear();
+  const tier = leader();
+  await assert.rejects(work(tier), /nothing from 0 to 40 is listed yet/);
+  time.advance(TIER_TIMES.listingMs);
+  await work(tier);
+  assert.equal(tier.startOffset, 40);
+  assert.match(tier.sample.failure!, /^offsets 0 to 39 /);
+  await tier.raiseStart(40);
+  assert.equal(tier.sample.failure, null);
+});
+
+Deno.test("tier: the batches of another segment are refused, and a sound second copy is read instead", async () => {
+  const { objects, leader, keys } = await storedPartition();
+  const segment = keys(LOG)[1]!.slice(0, -LOG.length);
+  const sound = objects.get(segment + LOG)!;
+  objects.set(segment + LOG, objects.get(keys(LOG)[2]!)!.slice());
+  setBaseOffset(objects.get(segment + LOG)!, 0, 10);
+  const tier = leader();
+  await assert.rejects(readStored(tier, 10, 20), /a batch of another segment/);
+  assert.match(tier.sample.failure!, /^offsets 10 to 19 of orders-0: read .* is damaged/);
+  const twin = segment.slice(0, -3) + "zzQ";
+  for (const suffix of [INDEXES, MANIFEST]) objects.set(twin + suffix, objects.get(segment + suffix)!);
+  objects.set(twin + LOG, sound);
+  await work(tier);
+  assert.deepEqual([await readStored(tier, 0, 40), tier.sample.failure], [range(0, 40), null]);
+});
+
+Deno.test("tier: the batches before and behind a damaged one are read", async () => {
+  const { objects, leader, keys } = await storedPartition(await logOf(4, { segmentBytes: 1_100 }));
+  const bytes = objects.get(keys(LOG)[0]!)!;
+  bytes[bytes.length >> 1]! ^= 1;
+  const tier = leader();
+  assert.deepEqual([await readStored(tier, 0, 10), await readStored(tier, 20, 30)], [
+    range(0, 10),
+    range(20, 30),
+  ]);
+  await assert.rejects(readStored(tier, 10, 20), /crc mismatch at offset 10/);
+});
+
+Deno.test("tier: the disk keeps a segment whose copy has disappeared, and copies it again", async () => {
+  const { objects, log, leader, keys } = await storedPartition();
+  fillLog(log, 2);
+  const tier = leader();
+  await work(tier);
+  objects.delete(keys(LOG)[5]!);
+  log.config = { ...log.config, retentionBytes: 1 };
+  const retain = () => enforceRetention(log, { limitMs: () => 0 });
+  await retain();
+  await until(() => tier.isStale, "the answer of the store");
+  assert.equal(log.logStartOffset, 50);
+  await work(tier);
+  await retain();
+  await until(() => log.logStartOffset === 60, "the next segment");
+  assert.deepEqual(await readStored(tier, 0, 60), range(0, 60));
+});
+
+Deno.test("tier: each removal is logged with its reason", async () => {
+  const { objects, leader, keys, lines } = await storedPartition();
+  objects.set(keys(LOG)[3]!.replace(/...\.log$/, "zzQ.log"), new Uint8Array(5));
+  const tier = leader();
+  await work(tier);
+  await tier.raiseStart(5);
+  await tier.raiseStart(10);
+  const before = new Set(objects.keys());
+  await sweep(tier);
+  const removed = [...before].filter((key) => !objects.has(key)).map((key) => key.replace(/\.[a-z-]+$/, ""));
+  assert.equal(removed.length, 5);
+  for (const key of removed) {
+    assert.ok(lines.some((line) => /^removed .*"reason"/.test(line) && line.includes(key)), key);
+  }
+});
+
+Deno.test("tier: a new leader's requests do not grow with the store, and it finds a loss that it has not listed", async () => {
+  const { store, objects, leader, keys } = await storedPartition(await logOf(601));
+  const counts = { gets: 0, listed: 0 };
+  const counting = Object.assign(
+    new StoreLayer(store),
+    {
+      get: (key, range) => (counts.gets++, store.get(key, range)),
+      async list(prefix, options) {
+        const found = (await store.list(prefix)).filter(({ key }) => key > (options?.after ?? ""));
+        counts.listed += found.length;
+        return found;
+      },
+    } satisfies Partial<ObjectStore>,
+  );
+  objects.delete(keys(LOG)[7]!);
+  const tier = leader(counting);
+  await work(tier);
+  assert.deepEqual(await readStored(tier, 0, 10), range(0, 10));
+  assert.deepEqual(counts, { gets: 2, listed: 751 });
+  await assert.rejects(readStored(tier, 70, 80));
+  await work(tier);
+  assert.match(tier.sample.failure!, /^offsets 70 to 79 /);
+});

@@ -1,0 +1,112 @@
+/** Which history of a cluster writes to its store, and when it may remove objects. */
+
+import assert from "node:assert/strict";
+import { silentLogger } from "../../../src/core/logger.ts";
+import { Prng } from "../../../src/core/prng.ts";
+import { MAX_TERMS, withNewTerm, withRecovery } from "../../../src/core/store_terms.ts";
+import { claimKey } from "../../../src/tier/history/claim.ts";
+import { History } from "../../../src/tier/history/history.ts";
+import { NotWriterError } from "../../../src/tier/history/store_rights.ts";
+import { WriterStore } from "../../../src/tier/history/writer_store.ts";
+import { ManualTime } from "../../harness/log_world.ts";
+import { MemoryStore } from "../../harness/memory_store.ts";
+
+const RENEWAL_MS = 1_000;
+const random = new Prng(1);
+const next = (terms: readonly string[]) => withNewTerm(terms, (length) => random.bytes(length));
+const FIRST = next([]);
+
+function world() {
+  const [store, time] = [new MemoryStore(), new ManualTime()];
+  const start = (terms: readonly string[]) => {
+    const node = { history: new History(terms) };
+    const writer = new WriterStore({
+      ...{ store, clusterId: "one", platform: { clock: time.clock, random }, logger: silentLogger },
+      ...{
+        history: () => node.history,
+        isInTouch: () => true,
+        renewalMs: () => RENEWAL_MS,
+        isHeld: () => true,
+      },
+    });
+    return Object.assign(writer, { use: (terms: readonly string[]) => node.history = new History(terms) });
+  };
+  /** Lets the nodes check for so many intervals. Resolves with the rights of each. */
+  const run = async (intervals: number, ...nodes: WriterStore[]) => {
+    for (let count = 0; count < intervals; count++) {
+      time.advance(RENEWAL_MS);
+      for (const node of nodes) await node.check();
+    }
+    return await Promise.all(nodes.map(rightsOf));
+  };
+  return { store, time, start, run };
+}
+
+function rightsOf(node: WriterStore): Promise<string> {
+  return node.confirm().then(() => node.mayRemove("orders/") ? "removes" : "writes", (error) => {
+    assert.ok(error instanceof NotWriterError);
+    return "reads";
+  });
+}
+
+Deno.test("writer: the nodes of a cluster keep their rights when another controller becomes active", async () => {
+  const { start, run } = world();
+  const nodes = [start(FIRST), start(FIRST)];
+  assert.deepEqual(await run(3, ...nodes), ["removes", "removes"]);
+  const terms = next(next(FIRST));
+  for (const node of nodes) node.use(terms);
+  assert.deepEqual(await run(1, ...nodes), ["removes", "removes"]);
+});
+
+Deno.test("writer: a cluster writes at once after a restart, and after a crash it removes only a lease later", async () => {
+  const { start, run } = world();
+  const first = start(FIRST);
+  await run(1, first);
+  await first.release();
+  const second = start(next(FIRST));
+  assert.deepEqual(await run(1, second), ["removes"]);
+  const third = start(next(second.history.terms));
+  assert.deepEqual([await run(4, third), await run(1, third)], [["writes"], ["removes"]]);
+});
+
+Deno.test("writer: a live cluster keeps its store against a copy and against a rebuilt cluster", async () => {
+  for (const terms of [next(FIRST), next(withRecovery(FIRST))]) {
+    const { start, run } = world();
+    const live = start(FIRST);
+    await run(2, live);
+    const other = start(terms);
+    for (let count = 0; count < 10; count++) assert.notEqual((await run(1, other, live))[0], "removes");
+    assert.deepEqual(await run(100, other, live), ["reads", "removes"]);
+    // The live one may only be restarting.
+    assert.deepEqual([await run(30, other), await run(40, other)], [["reads"], ["writes"]]);
+  }
+});
+
+Deno.test("writer: a rebuilt cluster takes over from a silent one, which only reads when it wakes up", async () => {
+  const { start, run } = world();
+  const old = start(FIRST);
+  await run(2, old);
+  const rebuilt = start(next(withRecovery(FIRST)));
+  assert.deepEqual([await run(4, rebuilt), await run(1, rebuilt)], [["reads"], ["writes"]]);
+  await assert.rejects(old.remove("orders/0/a.log"), NotWriterError);
+  assert.deepEqual(await run(20, old, rebuilt), ["reads", "writes"]);
+});
+
+Deno.test("writer: a claim that is missing or damaged is stored again", async () => {
+  const { store, start, run } = world();
+  const node = start(FIRST);
+  await run(1, node);
+  store.objects.delete(claimKey("one"));
+  assert.deepEqual(await run(1, node), ["removes"]);
+  store.objects.set(claimKey("one"), new Uint8Array(3));
+  for (let count = 0; count < 4; count++) await assert.rejects(run(1, node), /one\.writer is damaged/);
+  assert.deepEqual(await run(1, node), ["writes"]);
+});
+
+Deno.test("writer: a history keeps the terms that its metadata have forgotten, and not those of a copy", () => {
+  let terms = FIRST;
+  for (let count = 0; count < MAX_TERMS + 5; count++) terms = next(terms);
+  const history = new History(next(terms));
+  assert.equal(history.terms.length, MAX_TERMS);
+  assert.deepEqual([history.has(FIRST[0]!), history.has(next(terms).at(-1)!)], [true, false]);
+});
