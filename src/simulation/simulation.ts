@@ -11,12 +11,19 @@ import { checkFiles } from "./checks/check_files.ts";
 import { checkLogs } from "./checks/check_logs.ts";
 import { ClusterWatch } from "./checks/cluster_watch.ts";
 import { unlevelReplicas, unlikeEpochs } from "./checks/replica_likeness.ts";
-import { orphansIn, uncopiedSegments } from "./checks/tier_check.ts";
+import { damagedPartitions, orphansIn, uncopiedSegments } from "./checks/tier_check.ts";
 import { describePlan, drawCluster } from "./cluster/cluster_plan.ts";
 import { buildCluster } from "./cluster/build_cluster.ts";
 import type { SimCluster } from "./cluster/sim_cluster.ts";
 import { FaultInjector } from "./faults/fault_injector.ts";
-import { clusterKinds, type FaultKind, faultKinds, nodeKinds, storeKinds } from "./faults/fault_kinds.ts";
+import {
+  clusterKinds,
+  type FaultKind,
+  faultKinds,
+  nodeKinds,
+  objectKinds,
+  storeKinds,
+} from "./faults/fault_kinds.ts";
 import type { SimNode } from "./sim_node.ts";
 import type { Finding } from "./findings.ts";
 import type { Host } from "./scheduler.ts";
@@ -114,12 +121,13 @@ class Run {
     const usual = [
       ...nodeKinds,
       ...(nodes === 1 ? [] : clusterKinds),
-      ...(plan.isTiered ? storeKinds : []),
+      ...(plan.isTiered ? [...storeKinds, ...objectKinds] : []),
     ];
     const shares = nodes === 1 ? [0.2, 0.4, 0.7] : [0.12, 0.25, 0.5];
     const drawn = drawKinds(world.prng.fork(), kinds ?? usual, shares);
     this.kinds = exactly ?? drawn;
-    this.cluster = buildCluster(world, plan, this.#prng.fork(), this.kinds.includes("wipe"));
+    const losesDisks = this.kinds.includes("wipe") || this.kinds.includes("restored-node");
+    this.cluster = buildCluster(world, plan, this.#prng.fork(), losesDisks);
     this.#workload = new Workload(world, this.cluster, this.#prng.fork(), {
       kinds: this.kinds,
       clients: options.clients,
@@ -269,6 +277,7 @@ class Run {
     if (this.cluster.bucket !== null) {
       await this.#awaitNone("closed segments are copied", () => uncopiedSegments(this.cluster));
       await this.#awaitNone("the store has only what somebody needs", () => orphansIn(this.cluster));
+      await this.#awaitNone("the store is repaired", () => damagedPartitions(this.cluster));
     }
     this.#watch.checkConnections();
     await this.#awaitNone("nothing is left of what clients wanted", () => this.#bounds.leftOver);

@@ -206,11 +206,11 @@ Deno.test("recover: names segments without batches, and keeps batches without a 
     `file://${folder}`,
   ]);
   assert.equal(code, 0, stderr);
-  assert.match(stdout, /  30 records \(/);
+  assert.match(stdout, / 30 records \(/);
   assert.match(stdout, /it goes on at offset 40\n/);
   assert.match(
     stdout,
-    /orders-0: offsets 0 to 9, at the beginning\nSegments whose batches are missing.*\n  orders-/,
+    /orders-0: offsets 0 to 9, at the beginning\nSegments whose batches are missing.*\n +orders-/,
   );
   assert.match(stdout, /whose manifests the cluster builds again: 1\n/);
   await using node = await startNode({ ...settings, "log.dirs": directory });
@@ -260,7 +260,7 @@ Deno.test("recover: names a committed transaction whose end is lost, and no abor
   ]);
   assert.match(
     stdout,
-    /Transactions may be incomplete: .*\n  committed-0: the transaction of producer \d+ from offset 0 on/,
+    /Transactions may be incomplete: .*\n +committed-0: the transaction of producer \d+ from offset 0 on/,
   );
   assert.doesNotMatch(stdout, /aborted-0: the transaction/);
 });

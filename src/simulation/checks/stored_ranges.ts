@@ -1,8 +1,7 @@
 /** What a store holds of each partition, from its objects alone: no process is asked. */
 
 import { BatchCursor, verifyBatch } from "../../records/batch.ts";
-import { INDEXES, LOG, MANIFEST, partitionPrefix, type TieredPartition } from "../../tier/object_keys.ts";
-import { decodeManifest } from "../../tier/segment_manifest.ts";
+import { baseOffsetOf, LOG, partitionPrefix, type TieredPartition } from "../../tier/object_keys.ts";
 import type { Bucket } from "../store/bucket.ts";
 
 interface Range {
@@ -19,29 +18,25 @@ export class StoredRanges {
     this.#bucket = bucket;
   }
 
-  /** The first offset from `from` on that no whole segment holds. */
+  /** The first offset from `from` on that is in no sound batch of this cluster. The rest can be built again. */
   endFrom(partition: TieredPartition, from: number): number {
     const prefix = partitionPrefix(partition);
     const ranges = [...this.#bucket.objects.keys()]
-      .filter((key) => key.startsWith(prefix) && key.endsWith(MANIFEST))
-      .map((key) => this.#rangeOf(key.slice(0, -MANIFEST.length)))
-      .filter((range) => range !== null)
+      .filter((key) => key.startsWith(prefix) && key.endsWith(LOG) && !this.#bucket.strangers.has(key))
+      .map((key) => this.#rangeOf(key))
       .sort((a, b) => a.from - b.from);
     let end = from;
     for (const range of ranges) if (range.from <= end) end = Math.max(end, range.to);
     return end;
   }
 
-  /** The offsets of a segment whose objects are all there, with batches that verify; null for another. */
-  #rangeOf(key: string): Range | null {
-    const { objects } = this.#bucket;
-    const [log, manifest] = [objects.get(key + LOG), objects.get(key + MANIFEST)];
-    if (log === undefined || manifest === undefined || !objects.has(key + INDEXES)) return null;
-    let range = this.#known.get(log.bytes);
+  /** The offsets of the batches in an object that verify. */
+  #rangeOf(key: string): Range {
+    const { bytes } = this.#bucket.objects.get(key)!;
+    let range = this.#known.get(bytes);
     if (range === undefined) {
-      const { baseOffset, endOffset } = decodeManifest(manifest.bytes);
-      const end = endOfBatches(log.bytes, baseOffset);
-      this.#known.set(log.bytes, range = { from: baseOffset, to: Math.min(end, endOffset) });
+      const from = baseOffsetOf(key);
+      this.#known.set(bytes, range = { from, to: endOfBatches(bytes, from) });
     }
     return range;
   }

@@ -2,6 +2,8 @@
 
 import type { Partition } from "../../broker/partition.ts";
 import type { Uuid } from "../../core/ids.ts";
+import { storeUseOf } from "../../metadata/store_use.ts";
+import { History } from "../../tier/history/history.ts";
 import {
   DISCARDS,
   INDEXES,
@@ -58,9 +60,15 @@ export function uncopiedSegments({ nodes }: SimCluster): string[] {
   );
 }
 
-/** The objects that are no part of a whole segment, or of a topic that is not there. */
+/** The partitions whose leaders report missing records or other damage, although a good copy of each batch is left. */
+export function damagedPartitions({ nodes }: SimCluster): string[] {
+  return nodes.flatMap(({ partitions }) => partitions.flatMap(({ tier }) => tier?.sample.failure ?? []));
+}
+
+/** The objects that are no part of a whole segment, of another history, or of a topic that is not there. */
 export function orphansIn({ bucket, newestImage }: SimCluster): string[] {
   const { objects } = bucket!;
+  const history = new History(storeUseOf(newestImage!).terms);
   /** The newest start of each partition. */
   const starts = new Map<string, number>();
   for (const key of objects.keys()) {
@@ -72,6 +80,7 @@ export function orphansIn({ bucket, newestImage }: SimCluster): string[] {
     const topicId = topicIdOfFolder(key.slice(0, key.indexOf("/")));
     if (topicId === null) return false;
     if (newestImage?.topics.byId.get(topicId as Uuid) === undefined) return true;
+    if (!history.owns(key)) return true;
     if (key.endsWith(SUMMARY) || key.endsWith(DISCARDS)) return false;
     const start = offsetOfStart(key);
     if (start !== null) return start < starts.get(key.slice(0, key.lastIndexOf("/")))!;

@@ -13,6 +13,8 @@ import { BitRot } from "./bit_rot.ts";
 import { ClusterFaults } from "./cluster_faults.ts";
 import { type FaultKind, faultKinds, meanIntervalMs, type StoreKind } from "./fault_kinds.ts";
 import { MessageFaults } from "./message_faults.ts";
+import { loseObjects } from "./missing_objects.ts";
+import { RestoredCopies } from "./restored_copies.ts";
 import { isStoreKind, troubleStore } from "./store_faults.ts";
 
 /** What is in the names of files that are written seldom: nothing else would crash in the middle of that. */
@@ -27,6 +29,7 @@ export class FaultInjector {
   readonly #pending = new Set<ScheduledEvent>();
   readonly #ofClusters: ClusterFaults;
   readonly #ofMessages: MessageFaults;
+  readonly #ofCopies: RestoredCopies;
   readonly #ofBits: BitRot;
   #haste = 1;
   #over = false;
@@ -38,6 +41,7 @@ export class FaultInjector {
     this.#prngs = new Map(faultKinds.map((kind) => [kind, prng.fork()]));
     this.#ofClusters = new ClusterFaults(world, cluster, this);
     this.#ofBits = new BitRot(world, cluster);
+    this.#ofCopies = new RestoredCopies(world, cluster, this);
     this.#ofMessages = new MessageFaults(world, cluster, this);
   }
 
@@ -117,6 +121,10 @@ export class FaultInjector {
     "relapse": (node, prng) => this.#ofClusters.relapse(node, prng),
     "election-race": (_, prng) => this.#ofClusters.electionRace(prng),
     "bit-rot": (_, prng) => this.#ofBits.strike(prng),
+    "restored-node": (node, prng) => this.#ofCopies.restoreNode(node, prng),
+    "restored-cluster": (_, prng) => this.#ofCopies.restoreCluster(prng),
+    "other-history": (_, prng) => this.#ofCopies.addOtherHistory(prng),
+    "missing-objects": (_, prng) => loseObjects(this.#cluster, prng),
     "rivals": (_, prng) => this.#ofMessages.rivals(prng),
     "late-request": (node, prng) => this.#ofMessages.lateRequest(node, prng),
     "lost-answer": (node, prng) => this.#ofMessages.lostAnswer(node, prng),

@@ -27,6 +27,7 @@ const ofClusters = {
   "kill-all": 15_000,
   "rolling-restart": 20_000,
   "wipe": 12_000,
+  "restored-node": 10_000,
   "election-race": 6000,
   "leader-after-leader": 5000,
   "relapse": 15_000,
@@ -52,7 +53,10 @@ const ofStores = {
   "store-lost-answer": 4000,
 };
 
-export const meanIntervalMs = { ...ofNodes, ...ofClusters, ...rare, ...ofStores } as const;
+/** The faults of the objects in that store. */
+const ofObjects = { "missing-objects": 1500, "other-history": 6000, "restored-cluster": 7000 };
+
+export const meanIntervalMs = { ...ofNodes, ...ofClusters, ...rare, ...ofStores, ...ofObjects } as const;
 
 /** A kind of fault. */
 export type FaultKind = keyof typeof meanIntervalMs;
@@ -62,6 +66,7 @@ export const faultKinds = Object.keys(meanIntervalMs) as readonly FaultKind[];
 export const nodeKinds = Object.keys(ofNodes) as readonly FaultKind[];
 export const clusterKinds = Object.keys(ofClusters) as readonly FaultKind[];
 export const storeKinds = Object.keys(ofStores) as readonly StoreKind[];
+export const objectKinds = Object.keys(ofObjects) as readonly FaultKind[];
 
 export function isFaultKind(text: string): text is FaultKind {
   return Object.hasOwn(meanIntervalMs, text);

@@ -1,6 +1,6 @@
 /**
- * The object store that all nodes of a simulated cluster share, under virtual time. What it has taken it keeps; how it
- * behaves otherwise is its {@link StoreConduct}.
+ * The object store that all nodes of a simulated cluster share, under virtual time. It keeps what it has taken, unless
+ * a fault removes that. How it behaves otherwise is its {@link StoreConduct}.
  */
 
 import type { Prng } from "../../core/prng.ts";
@@ -25,6 +25,10 @@ export class Bucket {
   readonly objects = new Map<string, BucketObject>();
   /** How many objects were removed so far. */
   removals = 0;
+  /** The keys of the objects that no node of this cluster has stored. */
+  readonly strangers = new Set<string>();
+  /** The keys that somebody has tried to read. */
+  readonly asked = new Set<string>();
   readonly #scheduler: Scheduler;
   readonly #prng: Prng;
 
@@ -55,11 +59,11 @@ export class Bucket {
       },
       list: (prefix) => ask(`list ${prefix}`, () => this.#list(prefix)),
       folders: () => ask("list folders", () => [...new Set(this.#list("").map(({ key }) => folderOf(key)))]),
-      remove: (key) => ask(`remove ${key}`, () => this.#remove(key), true),
+      remove: (key) => ask(`remove ${key}`, () => this.remove(key), true),
       removeFolder: (prefix) =>
         ask(
           `remove ${prefix}`,
-          () => this.#list(prefix).forEach(({ key }) => this.#remove(key)),
+          () => this.#list(prefix).forEach(({ key }) => this.remove(key)),
           true,
         ),
     };
@@ -109,11 +113,18 @@ export class Bucket {
     });
   }
 
-  #remove(key: string): void {
+  /** Adds an object of somebody else, which is listed at once. */
+  putStranger(key: string, bytes: Uint8Array): void {
+    this.strangers.add(key);
+    this.objects.set(key, { bytes, storedMs: BEGINNING_MS, listedFromUs: 0 });
+  }
+
+  remove(key: string): void {
     if (this.objects.delete(key)) this.removals++;
   }
 
   #get(key: string, position = 0, byteLength = Infinity): Uint8Array {
+    this.asked.add(key);
     const bytes = this.objects.get(key)?.bytes;
     if (bytes === undefined) throw new StoreError(`read ${key}: 404 NoSuchKey`, { isMissing: true });
     const wanted = bytes.slice(position, Math.min(bytes.length, position + byteLength));

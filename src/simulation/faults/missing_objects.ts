@@ -1,0 +1,55 @@
+/** Objects disappear from the store. One good copy of each batch is left, there or on the disks. */
+
+import type { Prng } from "../../core/prng.ts";
+import { claimKey } from "../../tier/history/claim.ts";
+import { fieldsOfId, newObjectId } from "../../tier/history/history.ts";
+import {
+  baseOffsetOf,
+  idOfKey,
+  INDEXES,
+  LOG,
+  MANIFEST,
+  partitionPrefix,
+  SUMMARY,
+} from "../../tier/object_keys.ts";
+import { SEGMENT_PARTS } from "../../tier/partition_objects.ts";
+import type { SimCluster } from "../cluster/sim_cluster.ts";
+import type { Bucket } from "../store/bucket.ts";
+import { tieredPartitions } from "../store/stranger_segments.ts";
+
+/** The objects that can be built again. */
+const LOSSES = [[INDEXES], [MANIFEST], [INDEXES, MANIFEST]] as const;
+
+export function loseObjects(cluster: SimCluster, prng: Prng): void {
+  const { bucket, newestImage: image } = cluster;
+  const partitions = tieredPartitions(cluster);
+  if (bucket === null || image === null || partitions.length === 0) return;
+  const { partition } = prng.pick(partitions);
+  const prefix = partitionPrefix(partition);
+  if (prng.chance(0.3)) bucket.remove(prefix + SUMMARY);
+  if (prng.chance(0.1)) bucket.remove(claimKey(image.clusterId));
+  const segments = [...bucket.objects.keys()]
+    .filter((key) => key.startsWith(prefix) && key.endsWith(LOG) && !bucket.strangers.has(key))
+    .map((key) => key.slice(0, -LOG.length))
+    .filter((key) => SEGMENT_PARTS.every((part) => bucket.objects.has(key + part)))
+    .sort();
+  if (segments.length === 0) return;
+  // A disk gives a segment up only after it has asked the store for it.
+  const onDisks = segments.filter((key) =>
+    !bucket.asked.has(key + LOG) &&
+    !cluster.mayBeStored(partition.topicId, partition.index, baseOffsetOf(key))
+  );
+  if (onDisks.length > 0 && cluster.mayLack && prng.chance(0.5)) {
+    return bucket.remove(prng.pick(onDisks) + LOG);
+  }
+  const key = prng.chance(0.3) ? segments[0]! : prng.pick(segments);
+  if (prng.chance(0.2)) return replaceByTwin(bucket, key, prng);
+  for (const part of prng.pick(LOSSES)) bucket.remove(key + part);
+}
+
+/** The segment is there under another id, and its own batches are gone. */
+function replaceByTwin(bucket: Bucket, key: string, prng: Prng): void {
+  const twin = key.slice(0, -22) + newObjectId(fieldsOfId(idOfKey(key)!)!, prng);
+  for (const part of SEGMENT_PARTS) bucket.objects.set(twin + part, bucket.objects.get(key + part)!);
+  bucket.remove(key + LOG);
+}
