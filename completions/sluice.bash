@@ -285,6 +285,8 @@ __sluice_words() {
         --format) : ;;
         -o) : ;;
         --null) : ;;
+        --key-as) : ;;
+        --value-as) : ;;
         --registry) : ;;
         -g | --group) names=$(__sluice_names group) ;;
         --assignor) words="range roundrobin cooperative-sticky" ;;
@@ -298,7 +300,7 @@ __sluice_words() {
         --password-file) : ;;
         --cert) : ;;
         *) case $cur in
-          -*) words="--from --until -p --partition -n --count -e --exit --committed --format -o --null --no-decode --registry -g --group --assignor --session-timeout -b --bootstrap --timeout --config --command-config --set --ca --user --password-file --cert -h --help" ;;
+          -*) words="--from --until -p --partition -n --count -e --exit --committed --format -o --null --no-decode --key-as --value-as --registry -g --group --assignor --session-timeout -b --bootstrap --timeout --config --command-config --set --ca --user --password-file --cert -h --help" ;;
           *) names=$(__sluice_names topic) ;;
         esac ;;
       esac ;;

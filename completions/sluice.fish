@@ -273,6 +273,8 @@ complete -c sluice -n '__sluice_in consume' -l format -x -d 'What to print of ea
 complete -c sluice -n '__sluice_in consume' -s o -x -d 'Short for --format'
 complete -c sluice -n '__sluice_in consume' -l null -x -d 'What to print for a key or value that is null'
 complete -c sluice -n '__sluice_in consume' -l no-decode -d 'Print the bytes of keys and values that were written with a schema'
+complete -c sluice -n '__sluice_in consume' -l key-as -x -d 'Read keys as long'
+complete -c sluice -n '__sluice_in consume' -l value-as -x -d 'The same for values'
 complete -c sluice -n '__sluice_in consume' -l registry -x -d 'The schema registry that knows the records'
 complete -c sluice -n '__sluice_in consume' -s g -l group -x -a '(__sluice_names group)' -d 'Read as a member of this consumer group'
 complete -c sluice -n '__sluice_in consume' -l assignor -x -a 'range roundrobin cooperative-sticky' -d 'How the group shares partitions'

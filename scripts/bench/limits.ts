@@ -12,7 +12,7 @@ import { startBroker } from "../start_broker.ts";
 import { fetchFrame, produceFrame, run } from "./load.ts";
 import { offenders, prepare } from "./offenders.ts";
 import type { Target } from "./offending_client.ts";
-import { peakBytes, resetPeak, sleep } from "./peers/process.ts";
+import { peakBytes, resetPeak, residentBytes, sleep, withChildren } from "./peers/process.ts";
 import { numberOption, option } from "./options.ts";
 import { quantile } from "./statistics.ts";
 
@@ -78,6 +78,16 @@ async function measure(name: string, target: Target, pid: number) {
   const frames = [produceFrame(STEADY_TOPIC, RECORDS), fetchFrame(STEADY_TOPIC, 10_000)];
   const waiting = frames.map((frame) => askSteadily({ port: target.port, pid }, frame, steady.signal));
   await sleep(500);
+  // The helpers of schemas come and go, and count as memory of the node.
+  let withHelpers = 0;
+  const sample = () => {
+    try {
+      withHelpers = Math.max(withHelpers, residentBytes(withChildren(pid)));
+    } catch {
+      // One has just ended.
+    }
+  };
+  const sampling = name.startsWith("schemas") ? setInterval(sample, 50) : undefined;
   const startedMs = performance.now();
   const words = [name, target.port, target.httpPort, target.topics].map(String);
   const { stdout, stderr } = await new Deno.Command(Deno.execPath(), {
@@ -86,6 +96,7 @@ async function measure(name: string, target: Target, pid: number) {
   const tookMs = performance.now() - startedMs;
   await sleep(500);
   steady.abort();
+  clearInterval(sampling);
   const waits = (await Promise.all(waiting)).flat();
   const answer = new TextDecoder().decode(stdout).trim() || new TextDecoder().decode(stderr).split("\n")[0]!;
   const all = waits.map(({ ms }) => ms);
@@ -95,7 +106,7 @@ async function measure(name: string, target: Target, pid: number) {
     workMs: quantile(waits.map(({ workMs }) => workMs), 0.999),
     tookMs,
     answer,
-    peak: peakBytes([pid]),
+    peak: Math.max(withHelpers, peakBytes([pid])),
     turns: [...await longTurns(target)].filter(([of, seconds]) =>
       seconds >= LONG_TURN_S && seconds > (turnsBefore.get(of) ?? 0)
     ),

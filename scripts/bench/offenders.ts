@@ -24,6 +24,7 @@ import {
   manyProducers,
 } from "./log_offenders.ts";
 import { createThem, openClient, tally, type Target, topicNames } from "./offending_client.ts";
+import { schemaOffenders } from "./schema_offenders.ts";
 import { sleep } from "./peers/process.ts";
 
 const LARGE_TOPIC = "limits-large";
@@ -289,6 +290,7 @@ export const offenders: Readonly<Record<string, (target: Target) => Promise<stri
   "IncrementalAlterConfigs of all topics": (target) => alterMany(target),
   "fetch sessions of 5,000 partitions": (target) => largeSessions(target, 20),
   "30 dashboards and 50 looks at metrics a second, with 5,000 partitions": (target) => manyWatchers(target),
+  ...schemaOffenders,
 };
 
 /** Puts a large batch where those who read find one. */

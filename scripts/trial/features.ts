@@ -56,7 +56,7 @@ const SCHEMAS = {
   "order.proto": 'syntax = "proto3"; message Order { int32 id = 1; }',
 };
 
-async function registry({ session, run }: Bench): Promise<void> {
+async function registry({ session, run, bootstrap }: Bench): Promise<void> {
   const topics = Object.keys(SCHEMAS);
   await run(
     `topic create ${
@@ -70,6 +70,15 @@ async function registry({ session, run }: Bench): Promise<void> {
   assert.equal(await run(`consume ${topics.join(" ")} --from start --exit`), '{"id":7}\n'.repeat(3));
   session.write("next.proto", SCHEMAS["order.proto"].replace("}", "string note = 2; }"));
   await run("schema check order.proto-value next.proto");
+  // Only the limit of memory ends this record's job; the next record needs a new helper.
+  session.write("nulls.avsc", '{"type":"array","items":"null"}');
+  await run("produce nulls --format json", '{"valueBase64":"gKDZ5h0="}\n{"valueBase64":"AgA="}\n');
+  const env = { SLUICE_SCHEMA_JOB_MAX_MEMORY_BYTES: "48MiB", SLUICE_SCHEMA_JOB_MAX_MS: "60s" };
+  const shown = await session.run(
+    `consume nulls --exit --value-as nulls.avsc --format json -b ${bootstrap} --timeout 60s`,
+    { env },
+  );
+  assert.match(shown, /schema.job.max.memory.bytes.*\n.*"decodedValue":\[null\]/);
 }
 
 async function folderAsStore({ session, run }: Bench): Promise<void> {

@@ -261,6 +261,7 @@ export class Broker {
             await runSteps(writeTxnMarkers(context, request), { loop: platform, what: "WriteTxnMarkers" }),
         },
       }),
+      schemas: options.schemas,
       schemaChecks: new SchemaChecks(options.schemas, platform),
       descriptions: new TopicDescriptions(metadata),
       fetchSessions: new FetchSessions(platform.random),

@@ -17,6 +17,7 @@ import type { PartitionRates } from "./metrics/partition_rates.ts";
 import type { MetadataCache } from "./metadata_cache.ts";
 import type { ProducerIds } from "./producer_ids.ts";
 import type { ReplicaManager } from "./replica_manager.ts";
+import type { RegisteredSchemas } from "../schemas/registered.ts";
 import type { SchemaChecks } from "./schema_checks.ts";
 import type { TopicDescriptions } from "./topic_descriptions.ts";
 import type { TransactionCoordinator } from "./transactions/transaction_coordinator.ts";
@@ -42,6 +43,7 @@ export interface BrokerContext {
   readonly diskGuard: DiskGuard;
   readonly producerIds: ProducerIds;
   readonly transactions: TransactionCoordinator;
+  readonly schemas: () => Promise<RegisteredSchemas>;
   readonly schemaChecks: SchemaChecks;
   readonly fetchSessions: FetchSessions;
   /** Whether this broker surely still leads its partitions, because it has not missed heartbeats. */

@@ -13,9 +13,11 @@ import { discard } from "../records/compression/codec.ts";
 import { decompressInSlices } from "../records/compression/in_slices.ts";
 import { compressionOf, type KafkaRecord, MAX_DECOMPRESSED_BYTES, recordsOf } from "../records/record.ts";
 import type { RegisteredSchemas } from "../schemas/registered.ts";
-import { SchemaError } from "../schemas/schema.ts";
 import { type SchemaData, schemaDataOf } from "../schemas/wire_format.ts";
 import type { PartRule, SchemaRules } from "./schema_rules.ts";
+
+/** How many keys and values are checked together. */
+const GROUP_SIZE = 2_048;
 
 /** The topic of the records, and its rules. */
 export interface CheckedTopic {
@@ -53,76 +55,117 @@ export class SchemaChecks {
   }
 
   *#refusedOf(records: Iterable<KafkaRecord>, { topic, rules }: CheckedTopic): Steps<RefusedRecord[]> {
-    const check = new PartCheck(topic, rules, yield* outcomeOf(this.#open()));
-    const refused: RefusedRecord[] = [];
+    const check = new BatchCheck(topic, rules, yield* outcomeOf(this.#open()));
     let index = 0;
     for (const record of records) {
-      for (const rule of rules.parts) {
-        const message = yield* outcomeOf(check.problemOf(record, rule));
-        if (message !== null) refused.push({ index, message });
-      }
-      if (refused.length >= MAX_NAMED) break;
+      for (const rule of rules.parts) check.add(record, index, rule);
+      if (check.isGroupFull) yield check.finishGroup();
+      if (check.isOver) break;
       yield;
       index++;
     }
-    return refused;
+    yield check.finishGroup();
+    return check.refused.sort((a, b) => a.index - b.index).slice(0, MAX_NAMED);
   }
 }
 
-/** Checks the keys and values of one batch. */
-class PartCheck {
+/** A key or value that memory alone does not clear. */
+interface Open extends SchemaData {
+  readonly index: number;
+  readonly rule: PartRule;
+}
+
+/** Checks the keys and values of one batch. Those that need the registry or a parser are checked in groups. */
+class BatchCheck {
+  readonly refused: RefusedRecord[] = [];
   readonly #topic: string;
-  readonly #isDataChecked: boolean;
+  readonly #checksData: boolean;
   readonly #schemas: RegisteredSchemas;
+  #group: Open[] = [];
   /** Whether everything is known that was registered before the batch came. */
   #isFresh = false;
+  #isAtLimit = false;
 
   constructor(topic: string, rules: SchemaRules, schemas: RegisteredSchemas) {
     this.#topic = topic;
-    this.#isDataChecked = rules.isDataChecked;
+    this.#checksData = rules.isDataChecked;
     this.#schemas = schemas;
   }
 
-  /** The error in a record's key or value, depending on `rule`; null when there is none. */
-  problemOf(record: KafkaRecord, rule: PartRule): string | null | Promise<string | null> {
-    const { part, strategy } = rule;
-    if (record[part] === null) return null;
+  get isGroupFull(): boolean {
+    return this.#group.length >= GROUP_SIZE;
+  }
+
+  /** Whether the other records need no check, because the batch is refused anyway. */
+  get isOver(): boolean {
+    return this.#isAtLimit || this.refused.length >= MAX_NAMED;
+  }
+
+  add(record: KafkaRecord, index: number, rule: PartRule): void {
+    const { part } = rule;
+    if (record[part] === null) return;
     const named = schemaDataOf(part, record[part], record.headers);
     if (named === null) {
-      return `the ${part} does not name a schema; wanted a 0 and the 4 bytes of its id first`;
+      const message = `the ${part} does not name a schema; wanted a 0 and the 4 bytes of its id first`;
+      this.refused.push({ index, message });
+    } else if (this.#needsParser(rule) || !this.#isOf(named, `${this.#topic}-${part}`)) {
+      this.#group.push({ ...named, index, rule });
     }
-    // For most records this is all, without waiting.
-    const isUsual = strategy === "TopicNameStrategy" && !this.#isDataChecked;
-    if (isUsual && this.#schemas.find(named.schema)?.isOf(`${this.#topic}-${part}`)) return null;
-    return this.#askFor(named, rule);
   }
 
-  async #askFor(named: SchemaData, rule: PartRule): Promise<string | null> {
-    const problem = await this.#compare(named, rule);
-    if (problem === null || this.#isFresh) return problem;
-    await this.#schemas.refresh();
-    this.#isFresh = true;
-    return await this.#compare(named, rule);
+  async finishGroup(): Promise<void> {
+    const items = [];
+    for (const open of this.#group.splice(0)) {
+      const { part, strategy } = open.rule;
+      const subject = strategy === "TopicNameStrategy" ? `${this.#topic}-${part}` : null;
+      const schema = this.#isOf(open, subject) || await this.#isOfNow(open, subject)
+        ? this.#schemas.find(open.schema)
+        : null;
+      if (schema !== null && this.#needsParser(open.rule)) items.push({ schema, data: open.data, open });
+    }
+    let done = 0;
+    for await (
+      const results of this.#schemas.inspect(items, { topic: this.#topic, checksData: this.#checksData })
+    ) {
+      for (const result of results) {
+        const { open } = items[done++]!;
+        const { part, strategy } = open.rule;
+        if ("problem" in result) {
+          const what = result.isAtLimit
+            ? `cannot be checked with schema ${open.schema}`
+            : `is not what schema ${open.schema} describes`;
+          this.refused.push({ index: open.index, message: `the ${part} ${what}: ${result.problem}` });
+          this.#isAtLimit ||= result.isAtLimit;
+        } else if (strategy !== "TopicNameStrategy") {
+          const subject = strategy === "RecordNameStrategy"
+            ? result.recordName
+            : `${this.#topic}-${result.recordName}`;
+          if (!this.#isOf(open, subject)) await this.#isOfNow(open, subject);
+        }
+      }
+      if (this.isOver) return;
+    }
   }
 
-  async #compare({ schema: name, data }: SchemaData, { part, strategy }: PartRule): Promise<string | null> {
+  #needsParser({ strategy }: PartRule): boolean {
+    return this.#checksData || strategy !== "TopicNameStrategy";
+  }
+
+  /** Whether the schema is known to be registered: under `subject`, or with null anywhere. */
+  #isOf({ schema: name }: SchemaData, subject: string | null): boolean {
     const schema = this.#schemas.find(name);
-    if (schema === null) return `the ${part} names schema ${name}, which is not registered`;
-    try {
-      let subject = `${this.#topic}-${part}`;
-      if (strategy !== "TopicNameStrategy") {
-        const parsed = await schema.parsed();
-        const recordName = parsed.recordNameIn?.(data) ?? parsed.recordName;
-        subject = strategy === "RecordNameStrategy" ? `${recordName}` : `${this.#topic}-${recordName}`;
-      }
-      if (!schema.isOf(subject)) {
-        return `the ${part} names schema ${name}, which is not registered under "${subject}"`;
-      }
-      if (this.#isDataChecked) (await schema.parsed()).decode(data);
-      return null;
-    } catch (error) {
-      if (!(error instanceof SchemaError)) throw error;
-      return `the ${part} is not what schema ${name} describes: ${error.message}`;
-    }
+    return schema !== null && (subject === null || schema.isOf(subject));
+  }
+
+  /** The same with the newest state of the registry; otherwise the record is refused. */
+  async #isOfNow(open: Open, subject: string | null): Promise<boolean> {
+    if (!this.#isFresh) await this.#schemas.refresh();
+    this.#isFresh = true;
+    if (typeof open.schema === "string") await this.#schemas.indexGuids();
+    if (this.#isOf(open, subject)) return true;
+    const where = this.#isOf(open, null) ? ` under "${subject}"` : "";
+    const message = `the ${open.rule.part} names schema ${open.schema}, which is not registered${where}`;
+    this.refused.push({ index: open.index, message });
+    return false;
   }
 }

@@ -48,7 +48,7 @@ function described(error: unknown, name: string): { readonly text: string; reado
   if (error instanceof Error && error.name === "UnreachableError") {
     return { text: line, code: ExitCode.UNREACHABLE };
   }
-  if (error instanceof Error && (error.name === "BrokerError" || error.name === "StoreError")) {
+  if (error instanceof Error && ["BrokerError", "StoreError", "RegistryError"].includes(error.name)) {
     return { text: line + rightsHint(error), code: ExitCode.FAILED };
   }
   const stack = error instanceof Error ? error.stack ?? "" : "";

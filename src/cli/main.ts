@@ -12,6 +12,10 @@ import { exitCodeOf } from "./exit.ts";
 
 /** Runs the command and resolves with its exit code. Never rejects. */
 export async function main(process: Process, loadPlatform: () => Promise<Platform>): Promise<number> {
+  if (process.args[0] === "schema-helper" && process.args.length === 3) {
+    await (await import("./schema/helper.ts")).runHelper(process);
+    return ExitCode.DONE;
+  }
   const found = route(process.args, catalog);
   const context: CliContext = { process, platform: await loadPlatform(), command: found.path.join(" ") };
   try {

@@ -4,6 +4,7 @@
  */
 
 import { type Long, parseLong } from "./long.ts";
+import { decodeUtf8 } from "./utf8.ts";
 
 /**
  * Matches every number that JavaScript would write in another way: with an exponent, with trailing zeros or many
@@ -29,6 +30,25 @@ export class WrittenNumber {
     return rawJSON(this.text);
   }
 }
+
+/** Valid JSON that {@link printExact} writes as it is, so that nobody has to parse it. */
+export class WrittenJson {
+  readonly utf8: Uint8Array;
+
+  constructor(utf8: Uint8Array) {
+    this.utf8 = utf8;
+  }
+
+  get text(): string {
+    return decodeUtf8(this.utf8, 0, this.utf8.length);
+  }
+
+  toJSON(): never {
+    throw NEEDS_PRINTING;
+  }
+}
+
+const NEEDS_PRINTING = new TypeError("only printExact can write JSON that is a text");
 
 /** The number nearest to a {@link WrittenNumber}; any other value as it is. */
 export function plainNumber(value: unknown): unknown {
@@ -154,7 +174,7 @@ export function printExact(value: unknown, indent = 0): string {
 /** `margin` is what stands before each line. */
 function printed(value: unknown, layout: { readonly margin: string; readonly indent: string }): string {
   if (typeof value === "bigint") return String(value);
-  if (value instanceof WrittenNumber) return value.text;
+  if (value instanceof WrittenNumber || value instanceof WrittenJson) return value.text;
   if (typeof value !== "object" || value === null) return JSON.stringify(value) ?? "null";
   const inner = { ...layout, margin: layout.margin + layout.indent };
   const colon = layout.margin === "" ? ":" : ": ";

@@ -1,10 +1,68 @@
 /** Answers in JSON, with a line break at the end for terminals. */
 
-import { printExact } from "../core/exact_json.ts";
+import { Buffer } from "node:buffer";
+import { toBase64 } from "../core/base64.ts";
+import { printExact, WrittenJson } from "../core/exact_json.ts";
+import { encodeUtf8 } from "../core/utf8.ts";
 import type { PlainSteps } from "../core/steps.ts";
 
 /** Lists are split into steps to this depth: an answer has topics, and these have partitions. */
 const LEVELS = 4;
+
+/** The size of the chunks of a long answer. */
+export const CHUNK_BYTES = 65_536;
+/** How much of a long string is converted at a time; a multiple of 3, for base64. */
+const PART_BYTES = 49_152;
+
+/** A string that is made of its bytes only while the client reads it: its JSON can be six times as large. */
+export class LongString {
+  readonly bytes: Uint8Array;
+  /** Otherwise the bytes are UTF-8. */
+  readonly isBase64: boolean;
+
+  constructor(bytes: Uint8Array, { isBase64 }: { readonly isBase64: boolean }) {
+    this.bytes = bytes;
+    this.isBase64 = isBase64;
+  }
+
+  *texts(): Generator<string> {
+    const decoder = new TextDecoder("utf-8", { ignoreBOM: true });
+    yield '"';
+    for (let at = 0; at < this.bytes.length; at += PART_BYTES) {
+      const part = this.bytes.subarray(at, at + PART_BYTES);
+      yield this.isBase64
+        ? toBase64(part)
+        : JSON.stringify(decoder.decode(part, { stream: true })).slice(1, -1);
+    }
+    yield '"';
+  }
+}
+
+/** A part of an answer: JSON text, the same in UTF-8, or a long string. */
+export type Piece = string | Uint8Array | LongString;
+
+/** About the memory that a piece holds. */
+export function sizeOf(piece: Piece): number {
+  return piece instanceof LongString ? piece.bytes.length : Buffer.byteLength(piece);
+}
+
+/** The bytes of pieces in chunks, which are made when they are asked for. */
+export function* chunksOf(pieces: Iterable<Piece>): Generator<Uint8Array<ArrayBuffer>, void> {
+  let text = "";
+  for (const piece of pieces) {
+    for (const part of piece instanceof LongString ? piece.texts() : [piece]) {
+      if (typeof part === "string") text += part;
+      if (typeof part === "string" && text.length < CHUNK_BYTES) continue;
+      for (const bytes of typeof part === "string" ? [encodeUtf8(text)] : [encodeUtf8(text), part]) {
+        for (let at = 0; at < bytes.length; at += CHUNK_BYTES) {
+          yield bytes.slice(at, at + CHUNK_BYTES);
+        }
+      }
+      text = "";
+    }
+  }
+  if (text !== "") yield encodeUtf8(text);
+}
 
 /** A value as JSON text. */
 export function jsonText(value: unknown): string {
@@ -18,14 +76,18 @@ export function jsonAnswer(value: unknown, status = 200): Response {
 
 /** {@link jsonText} for plain data that may be long. */
 export function* jsonTextSteps(value: object): PlainSteps<string> {
-  const pieces: string[] = [];
+  return `${(yield* jsonPieceSteps(value)).join("")}\n`;
+}
+
+/** The JSON of plain data that may also have {@link LongString} and `WrittenJson` in it. */
+export function* jsonPieceSteps(value: object): PlainSteps<Piece[]> {
+  const pieces: Piece[] = [];
   yield* write(value, LEVELS, pieces);
-  pieces.push("\n");
-  return pieces.join("");
+  return pieces;
 }
 
 /** A step for each item of a list. */
-function* write(value: unknown, levels: number, pieces: string[]): PlainSteps<void> {
+function* write(value: unknown, levels: number, pieces: Piece[]): PlainSteps<void> {
   if (Array.isArray(value) && levels > 0) {
     pieces.push("[");
     for (let at = 0; at < value.length; at++) {
@@ -34,7 +96,11 @@ function* write(value: unknown, levels: number, pieces: string[]): PlainSteps<vo
       yield;
     }
     pieces.push("]");
-  } else if (levels > 0 && isPlain(value)) {
+  } else if (value instanceof LongString) {
+    pieces.push(value);
+  } else if (value instanceof WrittenJson) {
+    pieces.push(value.utf8.length > CHUNK_BYTES ? value.utf8 : value.text);
+  } else if (isPlain(value) && (levels > 0 || hasLongString(value))) {
     let separator = "{";
     for (const [name, field] of Object.entries(value)) {
       if (field === undefined) continue;
@@ -46,6 +112,11 @@ function* write(value: unknown, levels: number, pieces: string[]): PlainSteps<vo
   } else {
     pieces.push(printExact(value) ?? "null");
   }
+}
+
+function hasLongString(fields: object): boolean {
+  for (const name in fields) if ((fields as Record<string, unknown>)[name] instanceof LongString) return true;
+  return false;
 }
 
 /** Other objects have a way of their own to be written: numbers with all their digits, for one. */

@@ -3,15 +3,14 @@
  * bodies and of large answers that clients do not read (`http.max.queued.bytes`). Small ones are never refused.
  */
 
-import { encodeUtf8 } from "../core/bytes.ts";
 import type { Clock } from "../platform/platform.ts";
+import { chunksOf, LongString, type Piece, sizeOf } from "./json.ts";
 import { Problem } from "./rest/problem.ts";
 
 /** Smaller bodies and answers are not limited, in bytes. */
 export const FREE_BYTES = 65_536;
 /** How long a client may stop reading its answer while others need the memory, in milliseconds. */
 const STALLED_MS = 5_000;
-const PIECE_BYTES = 65_536;
 
 /** The memory of one body or answer. */
 interface Holding {
@@ -63,30 +62,44 @@ export class HttpLoad {
   }
 
   /** Creates an answer from text. Throws a {@link Problem} when there is no memory for it. */
-  answer(text: string, init: ResponseInit): Response {
-    if (text.length <= FREE_BYTES) return new Response(text, init);
+  answer(text: string | readonly Piece[], init: ResponseInit): Response {
+    const pieces = typeof text === "string" ? [text] : text;
+    const total = pieces.reduce((sum, piece) => sum + sizeOf(piece), 0);
+    if (total <= FREE_BYTES && pieces.every((piece) => typeof piece === "string")) {
+      return new Response(pieces.join(""), init);
+    }
     this.checkMemory();
-    return new Response(this.#streamOf(piecesOf(encodeUtf8(text))), init);
+    return new Response(this.#streamOf(pieces.toReversed(), total), init);
   }
 
-  /** Each piece is released once the client has read it. */
-  #streamOf(pieces: Uint8Array<ArrayBuffer>[]): ReadableStream<Uint8Array<ArrayBuffer>> {
-    const total = pieces.reduce((sum, { length }) => sum + length, 0);
+  /** Text is released once the client has read it, and long strings at the end. `pieces` has the last one first. */
+  #streamOf(pieces: Piece[], total: number): ReadableStream<Uint8Array<ArrayBuffer>> {
+    const kept = pieces.reduce((sum, piece) => piece instanceof LongString ? sum + sizeOf(piece) : sum, 0);
     let holding: Holding | null = null;
+    const chunks = chunksOf(function* () {
+      while (pieces.length > 0) yield pieces.pop()!;
+    }());
+    const drop = () => {
+      pieces.length = 0;
+      chunks.return();
+    };
     return new ReadableStream({
       pull: (controller) => {
         // Only now, because the answer to a HEAD request is never read.
         holding ??= this.#hold(total, () => {
-          pieces.length = 0;
+          drop();
           controller.error(new Error("the client took nothing of its answer"));
         });
-        const piece = pieces.pop()!;
-        controller.enqueue(piece);
-        this.#free(holding, piece.length);
-        if (pieces.length === 0) controller.close();
+        const { value } = chunks.next();
+        this.#free(
+          holding,
+          value === undefined ? holding.bytes : Math.min(value.length, holding.bytes - kept),
+        );
+        if (value !== undefined) controller.enqueue(value);
+        else controller.close();
       },
       cancel: () => {
-        pieces.length = 0;
+        drop();
         if (holding !== null) this.#free(holding, holding.bytes);
       },
     }, { highWaterMark: 0 });
@@ -124,11 +137,4 @@ export class HttpLoad {
       `bodies and answers of others take ${this.#bytes} bytes; http.max.queued.bytes allows ${this.#maxBytes}`,
     );
   }
-}
-
-/** Copies of the pieces, the last one first. */
-function piecesOf(bytes: Uint8Array<ArrayBuffer>): Uint8Array<ArrayBuffer>[] {
-  const pieces = [];
-  for (let at = 0; at < bytes.length; at += PIECE_BYTES) pieces.push(bytes.slice(at, at + PIECE_BYTES));
-  return pieces.reverse();
 }

@@ -14,6 +14,7 @@ const CLIENT_ID = "sluice-schema-registry";
 export class NodeSchemaRegistry {
   readonly #context: NodeContext;
   readonly #clients: Cluster[] = [];
+  #registry: Registry | null = null;
   #isClosed = false;
   #opened: Promise<Registry> | null = null;
 
@@ -27,7 +28,7 @@ export class NodeSchemaRegistry {
 
   async #open(): Promise<Registry> {
     const { openRegistry } = await import("../registry/open.ts");
-    const { platform, config, clients } = this.#context;
+    const { platform, logger, config, clients } = this.#context;
     const newClient = () => {
       const client = clients.open(CLIENT_ID);
       this.#clients.push(client);
@@ -35,7 +36,9 @@ export class NodeSchemaRegistry {
       return client;
     };
     const places = () => replicaPlaces([...this.#context.image().brokers.values()], config.values);
-    return openRegistry({ newClient, platform, config, replicaPlaces: places });
+    this.#registry = openRegistry({ newClient, platform, logger, config, replicaPlaces: places });
+    if (this.#isClosed) this.#registry.close();
+    return this.#registry;
   }
 
   /** The same for the broker. */
@@ -49,6 +52,7 @@ export class NodeSchemaRegistry {
 
   close(): void {
     this.#isClosed = true;
+    this.#registry?.close();
     for (const client of this.#clients) client.close();
   }
 }

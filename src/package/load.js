@@ -3,8 +3,11 @@
 import "./older_node.js";
 import module from "node:module";
 import { join } from "node:path";
-import { pathToFileURL } from "node:url";
+import { fileURLToPath, pathToFileURL } from "node:url";
 import { bundleFolder } from "./bundle.js";
+
+/** Helper processes start as this command, also when a broker runs inside another program. */
+globalThis[Symbol.for("sluice.command")] = fileURLToPath(new URL("./sluice.js", import.meta.url));
 
 let isHooked = false;
 

@@ -9,6 +9,7 @@ import type { Datagrams } from "./datagrams.ts";
 import type { Disk } from "./disk.ts";
 import type { Http } from "./http.ts";
 import type { Network } from "./network.ts";
+import type { ChildProcess } from "./process.ts";
 import type { Tls } from "./tls.ts";
 
 /** Reads the time. */
@@ -69,6 +70,11 @@ export interface Platform {
   readonly tls?: Tls;
   /** Absent in the simulator. */
   readonly http?: Http;
+  /**
+   * Starts the command `sluice` with these arguments, also when a node runs inside another program. Absent in the
+   * simulator, and where this process may not start others.
+   */
+  readonly startHelper?: (args: readonly string[]) => ChildProcess;
   /** Absent in the simulator. */
   readonly aws?: AwsProviders;
 }

@@ -1,7 +1,8 @@
 /** Checks a schema against the existing versions, by the compatibility level of its subject. */
 
 import { COMPATIBILITY_LEVELS } from "../config/table/schema_registry.ts";
-import type { Schema } from "../schemas/schema.ts";
+import type { FencedSchema } from "./fence/fenced_schema.ts";
+import { refusing } from "./parsed.ts";
 import type { Metadata, RegistryConfig, StoredSchema } from "./records.ts";
 import type { Basis } from "./registry.ts";
 
@@ -15,7 +16,7 @@ export function levelOf(name: string): Level | null {
 
 /** A new schema, and its metadata as far as it has any. */
 export interface Candidate extends Pick<StoredSchema, "subject" | "metadata"> {
-  readonly parsed: Schema;
+  readonly parsed: FencedSchema;
 }
 
 /**
@@ -28,20 +29,30 @@ export async function incompatibilities(
   basis: Basis,
 ): Promise<string[]> {
   const config = basis.state.configFor(candidate.subject);
-  const conflicts = config?.validateFields === true ? reservedFields(candidate, versions.at(-1)) : [];
+  const conflicts = config?.validateFields === true ? await reservedFields(candidate, versions.at(-1)) : [];
   if (conflicts.length > 0) return conflicts;
   const level = levelOf(config?.compatibilityLevel ?? basis.defaultLevel) ?? "BACKWARD";
   if (level === "NONE") return [];
   const comparable = inGroup(candidate, versions, config);
-  const asked = level.endsWith("_TRANSITIVE") ? comparable.toReversed() : comparable.slice(-1);
-  for (const version of asked) {
+  for (const version of comparable.toReversed()) {
     const isLenient = config?.compatibilityPolicy?.toUpperCase() === "LENIENT";
     const settings = `{validateFields: '${config?.validateFields ?? false}', compatibility: '${level}'}`;
-    if (version.schemaType !== candidate.parsed.type) {
+    if (version.schemaType !== candidate.parsed.source.type) {
       return ["Incompatible because of different schema type", settings];
     }
-    const old = await basis.schemas.stored(version, basis.state);
-    const messages = differences(candidate.parsed, old, { level, isLenient });
+    const old = basis.schemas.stored(version, basis.state);
+    const reason = await old.whyUnusable();
+    if (reason !== null) {
+      // It came from another registry, and would block its subject for ever.
+      basis.logger.warn("the compatibility check skips a version that cannot be parsed", {
+        subject: version.subject,
+        version: version.version,
+        reason,
+      });
+      continue;
+    }
+    const messages = await refusing(differences(candidate.parsed, old, { level, isLenient }));
+    if (messages.length === 0 && !level.endsWith("_TRANSITIVE")) break;
     if (messages.length === 0) continue;
     return [
       ...messages,
@@ -57,7 +68,11 @@ export async function incompatibilities(
 const RESERVED = "confluent:reserved";
 
 /** Finds fields with reserved names, and reserved names that were removed (`validateFields`). */
-function reservedFields({ parsed, metadata }: Candidate, previous: StoredSchema | undefined): string[] {
+async function reservedFields(
+  { parsed, metadata }: Candidate,
+  previous: StoredSchema | undefined,
+): Promise<string[]> {
+  const fieldNames = new Set((await parsed.facts()).fieldNames);
   const reservedBy = (of: Metadata | null | undefined) =>
     (of?.properties?.[RESERVED] ?? "").split(",").map((name) => name.trim()).filter((name) => name !== "");
   const reserved = reservedBy(metadata);
@@ -65,7 +80,7 @@ function reservedFields({ parsed, metadata }: Candidate, previous: StoredSchema 
     ...reservedBy(previous?.metadata).filter((name) => !reserved.includes(name)).map((name) =>
       `{errorType:'RESERVED_FIELD_REMOVED', description:'The name ${name} was reserved in the old schema and is not in the new schema'}`
     ),
-    ...reserved.filter((name) => parsed.fieldNames.includes(name)).map((name) =>
+    ...reserved.filter((name) => fieldNames.has(name)).map((name) =>
       `{errorType:'FIELD_CONFLICTS_WITH_RESERVED_FIELD', description:'The new schema has a field ${name}, whose name is reserved'}`
     ),
   ];
@@ -83,14 +98,14 @@ function inGroup(
   return versions.filter((one) => one.metadata?.properties?.[group] === value);
 }
 
-function differences(
-  schema: Schema,
-  old: Schema,
+async function differences(
+  schema: FencedSchema,
+  old: FencedSchema,
   { level, isLenient }: { readonly level: Level; readonly isLenient: boolean },
-): string[] {
+): Promise<string[]> {
   return [
-    ...(level.startsWith("BACKWARD") ? [] : shown(old, schema, { names: ["old", "new"], isLenient })),
-    ...(level.startsWith("FORWARD") ? [] : shown(schema, old, { names: ["new", "old"], isLenient })),
+    ...(level.startsWith("BACKWARD") ? [] : await shown(old, schema, { names: ["old", "new"], isLenient })),
+    ...(level.startsWith("FORWARD") ? [] : await shown(schema, old, { names: ["new", "old"], isLenient })),
   ];
 }
 
@@ -99,26 +114,28 @@ function differences(
  * are.
  */
 const LENIENT =
-  /^(?:ADDITIONAL_PROPERTIES_(?:NARROWED|REMOVED)|PROPERTY_(?:ADDED_TO_OPEN|(?:ADDED|REMOVED)_NOT_COVERED_BY_PARTIALLY_OPEN)_CONTENT_MODEL)$/;
+  /^(?:(?:ADDITIONAL|UNEVALUATED)_PROPERTIES_(?:NARROWED|REMOVED)|PROPERTY_(?:ADDED_TO_OPEN|(?:ADDED|REMOVED)_NOT_COVERED_BY_PARTIALLY_OPEN)_CONTENT_MODEL)$/;
 
 /**
  * Messages call the two schemas "new" and "old", and have the rule in quotes after the type, because clients parse
  * them.
  */
-function shown(
-  reader: Schema,
-  writer: Schema,
+async function shown(
+  reader: FencedSchema,
+  writer: FencedSchema,
   { names, isLenient }: {
     readonly names: readonly [reader: string, writer: string];
     readonly isLenient: boolean;
   },
-): string[] {
-  const found = reader.incompatibilitiesWith(writer).filter(({ rule }) => !isLenient || !LENIENT.test(rule));
+): Promise<string[]> {
+  const found = (await reader.incompatibilitiesWith(writer)).filter(({ rule }) =>
+    !isLenient || !LENIENT.test(rule)
+  );
   return found.map(({ rule, path, description, info }) => {
     const text = description
       .replaceAll("the reader schema", `the ${names[0]} schema`)
       .replaceAll("the writer schema", `the ${names[1]} schema`);
-    return reader.type === "AVRO"
+    return reader.source.type === "AVRO"
       ? `{errorType:'${rule}', description:'${text}', additionalInfo:'${info ?? path}'}`
       : `{errorType:"${rule}", description:"${text}"}`;
   });

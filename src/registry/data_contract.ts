@@ -1,5 +1,6 @@
 /** The metadata and rules that a schema inherits from its previous version and from the settings of its subject. */
 
+import { isFields } from "../core/exact_json.ts";
 import type { Metadata, RegistryConfig, Rule, RuleSet, StoredSchema } from "./records.ts";
 
 /** The property with the version number, for users who want versions that differ in nothing else. */
@@ -38,9 +39,18 @@ export function contractOf(
   return { metadata: { ...metadata, properties }, ruleSet };
 }
 
-/** The rules of these lists, without the lists that are empty. */
-export function ruleSetOf(lists: readonly (readonly [name: string, rules: readonly Rule[]])[]): RuleSet {
-  return Object.fromEntries(lists.filter(([, rules]) => rules.length > 0));
+/** The lists of rules in a rule set, by their names. */
+export function listsOf(ruleSet: RuleSet | null | undefined): [name: string, rules: readonly Rule[]][] {
+  return Object.entries(ruleSet ?? {}).flatMap(([name, list]) =>
+    Array.isArray(list) ? [[name, list.filter(isFields)]] : []
+  );
+}
+
+/** A rule set of these fields, without those that are null or empty lists. */
+export function ruleSetOf(fields: RuleSet): RuleSet {
+  return Object.fromEntries(
+    Object.entries(fields).filter(([, one]) => one !== null && !(Array.isArray(one) && one.length === 0)),
+  );
 }
 
 /** Whether a version has the metadata and rules that were sent. */
@@ -84,10 +94,10 @@ function mergeMetadata(a: Metadata, b: Metadata): Metadata {
 
 /** A rule replaces the one of its name. */
 export function mergeRules(a: RuleSet, b: RuleSet): RuleSet {
-  const kinds = new Set([...Object.keys(a), ...Object.keys(b)]);
-  return Object.fromEntries([...kinds].map((kind) => {
-    const newer = b[kind] ?? [];
+  const older = new Map(listsOf(a));
+  const lists = listsOf(b).map(([kind, newer]) => {
     const names = new Set(newer.map(({ name }) => name));
-    return [kind, [...(a[kind] ?? []).filter(({ name }) => !names.has(name)), ...newer]];
-  }));
+    return [kind, [...(older.get(kind) ?? []).filter(({ name }) => !names.has(name)), ...newer]];
+  });
+  return { ...a, ...b, ...Object.fromEntries(lists) };
 }

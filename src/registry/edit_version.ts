@@ -1,6 +1,6 @@
 /** Makes a new version of a subject from an existing one, with other tags, metadata or rules. */
 
-import { mergeRules, ruleSetOf } from "./data_contract.ts";
+import { listsOf, mergeRules, ruleSetOf } from "./data_contract.ts";
 import { refusals } from "./errors.ts";
 import type { Metadata, RuleSet, StoredSchema } from "./records.ts";
 import { register } from "./register.ts";
@@ -49,9 +49,9 @@ function rulesOf(
 ): RuleSet | null {
   const own = ruleSet ?? former.ruleSet;
   if (own === null && rulesToMerge === null) return null;
-  const merged = Object.entries(mergeRules(own ?? {}, rulesToMerge ?? {}));
-  return ruleSetOf(merged.map(([name, rules]) => [
-    name,
-    (rules ?? []).filter((rule) => !rulesToRemove.includes(rule.name ?? "")),
-  ]));
+  const merged = mergeRules(own ?? {}, rulesToMerge ?? {});
+  const kept = listsOf(merged).map((
+    [name, rules],
+  ) => [name, rules.filter((rule) => !rulesToRemove.includes(rule.name ?? ""))]);
+  return ruleSetOf({ ...merged, ...Object.fromEntries(kept) });
 }

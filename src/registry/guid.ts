@@ -2,32 +2,58 @@
 
 import { createHash } from "node:crypto";
 import { javaUuid } from "../core/uuid.ts";
-import type { Metadata, Rule, RuleSet, StoredSchema } from "./records.ts";
+import { listsOf } from "./data_contract.ts";
+import type { Metadata, RuleSet, StoredSchema } from "./records.ts";
 
 /**
  * An identifier that is equal in all registries: the MD5 of a schema's content, as a UUID. A schema that came from
  * another registry keeps the one that it had there, because data may name it.
  */
-export function guidOf({ guid, schema, references, metadata, ruleSet }: StoredSchema): string {
-  if (guid !== undefined) return guid;
+export function guidOf(schema: StoredSchema): string {
+  return schema.guid ?? hashOf(schema, { isFormer: false });
+}
+
+/** All GUIDs that records may name it by. Sluice 0.1.0 computed another one for some schemas. */
+export function guidsOf(schema: StoredSchema): string[] {
+  const isPlain = schema.references.length === 0 && schema.metadata === null && schema.ruleSet === null;
+  return isPlain || schema.guid !== undefined
+    ? [guidOf(schema)]
+    : [guidOf(schema), hashOf(schema, { isFormer: true })];
+}
+
+/** Confluent's registry hashes versions as four bytes, and maps in the order of their keys. */
+function hashOf(
+  { schema, references, metadata, ruleSet }: StoredSchema,
+  { isFormer }: { readonly isFormer: boolean },
+): string {
+  const entriesOf: EntriesOf = (map) => {
+    const entries = Object.entries(map ?? {});
+    return isFormer ? entries : entries.sort(([a], [b]) => a < b ? -1 : 1);
+  };
   const hash = createHash("md5").update(schema);
-  for (const { name, subject, version } of references) hash.update(`${name}${subject}${version}`);
+  for (const { name, subject, version } of references) {
+    hash.update(`${name}${subject}`);
+    hash.update(
+      isFormer ? `${version}` : Uint8Array.of(version >>> 24, version >>> 16, version >>> 8, version),
+    );
+  }
   // The byte tells a part that is empty from one that is not there.
-  if (metadata !== null) hash.update("\x01").update(metadataText(metadata));
-  if (ruleSet !== null) hash.update("\x01").update(rulesText(ruleSet));
+  if (metadata !== null) hash.update("\x01").update(metadataText(metadata, entriesOf));
+  if (ruleSet !== null) hash.update("\x01").update(rulesText(ruleSet, entriesOf));
   return javaUuid(hash.digest());
 }
 
-function metadataText({ tags, properties, sensitive }: Metadata): string {
-  return [Object.entries(tags ?? {}), Object.entries(properties ?? {}), sensitive ?? []].flat(3).join("");
+type EntriesOf = (map: object | undefined) => unknown[];
+
+function metadataText({ tags, properties, sensitive }: Metadata, entriesOf: EntriesOf): string {
+  return [entriesOf(tags), entriesOf(properties), sensitive ?? []].flat(3).join("");
 }
 
-function rulesText({ migrationRules, domainRules, encodingRules }: RuleSet): string {
-  return [migrationRules, domainRules, encodingRules].flatMap((rules) => rules ?? []).map(ruleText).join("");
-}
-
-function ruleText({ params, disabled, ...rule }: Rule): string {
-  const { name, doc, kind, mode, type, tags, expr, onSuccess, onFailure } = rule;
-  const texts = [name, doc, kind, mode, type, tags, Object.entries(params ?? {}), expr, onSuccess, onFailure];
-  return `${texts.flat(2).join("")}${disabled ? "\x01" : ""}`;
+function rulesText(ruleSet: RuleSet, entriesOf: EntriesOf): string {
+  const lists = new Map(listsOf(ruleSet));
+  const rules = ["migrationRules", "domainRules", "encodingRules"].flatMap((name) => lists.get(name) ?? []);
+  return rules.map(({ name, doc, kind, mode, type, tags, params, expr, onSuccess, onFailure, disabled }) => {
+    const texts = [name, doc, kind, mode, type, tags, entriesOf(params), expr, onSuccess, onFailure];
+    return `${texts.flat(2).join("")}${disabled ? "\x01" : ""}`;
+  }).join("");
 }

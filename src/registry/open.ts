@@ -3,26 +3,31 @@
 import type { Cluster } from "../client/cluster.ts";
 import type { BrokerConfig } from "../config/broker_config.ts";
 import { lazily } from "../core/lazily.ts";
+import type { Logger } from "../core/logger.ts";
 import type { Platform } from "../platform/platform.ts";
-import { parserOf } from "../schemas/parse.ts";
+import { Fence } from "./fence/fence.ts";
 import { Registry } from "./registry.ts";
 import { SchemasTopic } from "./topic.ts";
 
 export interface RegistryPlace {
   /** A new client, which the caller must close. */
   readonly newClient: () => Cluster;
-  readonly platform: Pick<Platform, "clock" | "timers" | "random">;
+  readonly platform: Pick<Platform, "clock" | "timers" | "random" | "startHelper">;
+  readonly logger: Logger;
   readonly config: BrokerConfig;
   /** How many replicas its topic can have. */
   readonly replicaPlaces: () => number;
 }
 
 /** Nothing is read or connected to before the first request. */
-export function openRegistry({ newClient, platform, config, replicaPlaces }: RegistryPlace): Registry {
+export function openRegistry(
+  { newClient, platform, logger, config, replicaPlaces }: RegistryPlace,
+): Registry {
   // Writes wait for replicas, and reads on the same connection would wait behind them.
   const [reading, writing] = [lazily(newClient), lazily(newClient)];
   const topic = new SchemasTopic({
     loop: platform,
+    logger,
     reading,
     writing,
     replicationFactor: () =>
@@ -32,7 +37,16 @@ export function openRegistry({ newClient, platform, config, replicaPlaces }: Reg
     topic,
     loop: platform,
     random: platform.random,
-    parserOf,
+    logger,
+    fence: new Fence({
+      platform,
+      limits: {
+        maxMs: config.get("schema.job.max.ms"),
+        maxMemoryBytes: config.get("schema.job.max.memory.bytes"),
+      },
+      onUnfenced: () =>
+        logger.warn("work on schemas has no limits, because this process may not start others"),
+    }),
     defaultLevel: config.get("schema.registry.compatibility.level").toUpperCase(),
     isStrict: config.get("schema.providers.avro.validate.defaults"),
   });

@@ -1,17 +1,15 @@
-/** Schemas that were parsed, each with all that it refers to. */
+/** Schemas for the fence, each with all that it refers to. */
 
-import { messageOf } from "../core/errors.ts";
 import { RecentMap } from "../core/recent_map.ts";
-import { type Loop, runSteps } from "../core/runner.ts";
-import type { ParserOf } from "../schemas/parse.ts";
-import { type Schema, SchemaError } from "../schemas/schema.ts";
+import type { Clock } from "../platform/platform.ts";
+import { SchemaError } from "../schemas/schema.ts";
 import { refusals, type RegistryError } from "./errors.ts";
+import type { Fence } from "./fence/fence.ts";
+import { FencedSchema } from "./fence/fenced_schema.ts";
 import type { SchemaReference, StoredSchema } from "./records.ts";
 import type { RegistryState } from "./state.ts";
 import { contextOf, subjectSeenFrom } from "./subjects.ts";
 
-/** More text than a record can hold. */
-const MAX_SCHEMA_LENGTH = 1_048_576;
 /** How many schemas one may refer to, directly or not, and how long their texts may be together. */
 const MAX_REFERENCES = 1_000;
 const MAX_REFERENCED_LENGTH = 8_388_608;
@@ -22,39 +20,45 @@ const MAX_IDLE_MS = 300_000;
 export type SchemaText = Pick<StoredSchema, "subject" | "schemaType" | "schema" | "references">;
 
 export class ParsedSchemas {
-  readonly #parserOf: ParserOf;
-  readonly #loop: Loop;
-  readonly #parsed: RecentMap<StoredSchema, Schema>;
+  readonly #fence: Fence;
+  readonly #parsed: RecentMap<StoredSchema, FencedSchema>;
 
-  constructor(parserOf: ParserOf, loop: Loop) {
-    this.#parserOf = parserOf;
-    this.#loop = loop;
-    this.#parsed = new RecentMap(MAX_IDLE_MS, () => loop.clock.monotonicMs());
+  constructor(fence: Fence, clock: Pick<Clock, "monotonicMs">) {
+    this.#fence = fence;
+    this.#parsed = new RecentMap(MAX_IDLE_MS, () => clock.monotonicMs());
   }
 
-  /** A schema of the registry. Throws `RegistryError`. */
-  async stored(schema: StoredSchema, state: RegistryState): Promise<Schema> {
-    let parsed = this.#parsed.get(schema);
-    if (parsed === undefined) this.#parsed.set(schema, parsed = await this.parse(schema, state));
+  /** A schema of the registry. One that came from another registry may turn out to be unusable. */
+  stored(schema: StoredSchema, state: RegistryState): FencedSchema {
+    const parsed = this.#parsed.get(schema) ?? this.of(schema, state, "with");
+    // A missing reference may still come.
+    if (parsed.failure === null) this.#parsed.set(schema, parsed);
     return parsed;
   }
 
-  /**
-   * Parses a schema from a request. Throws `RegistryError` for an invalid one. `deleted` tells whether it may refer to
-   * softly deleted versions: a new schema must not.
-   */
-  async parse(text: SchemaText, state: RegistryState, deleted: "with" | "without" = "with"): Promise<Schema> {
-    const { schemaType, schema, references } = text;
-    if (schema.length > MAX_SCHEMA_LENGTH) throw refusals.tooLarge();
+  /** A schema from a request. `deleted` tells whether it may refer to softly deleted versions: a new one must not. */
+  of(
+    { subject, schemaType: type, schema: text, references }: SchemaText,
+    state: RegistryState,
+    deleted: "with" | "without",
+  ): FencedSchema {
     try {
-      const parse = await this.#parserOf(schemaType);
-      const texts = new References(state, deleted).textsOf(contextOf(text.subject), references);
-      if (parse.inSteps === undefined) return parse(schema, texts);
-      return await runSteps(parse.inSteps(schema, texts), { loop: this.#loop, what: "parsing schemas" });
-    } catch (error) {
-      if (!(error instanceof SchemaError)) throw error;
-      throw unusable(text, messageOf(error));
+      const texts = new References(state, deleted).textsOf(contextOf(subject), references);
+      return new FencedSchema({ type, text, references: [...texts] }, this.#fence, { subject });
+    } catch (failure) {
+      if (!(failure instanceof SchemaError)) throw failure;
+      return new FencedSchema({ type, text, references: [] }, this.#fence, { failure });
     }
+  }
+}
+
+/** The result of work on a schema. Its `SchemaError` becomes a `RegistryError`, which names `text` if it is given. */
+export async function refusing<T>(work: Promise<T>, text?: SchemaText): Promise<T> {
+  try {
+    return await work;
+  } catch (error) {
+    if (!(error instanceof SchemaError)) throw error;
+    throw text === undefined ? refusals.invalidSchema(error.message) : unusable(text, error.message);
   }
 }
 

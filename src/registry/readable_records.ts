@@ -1,178 +1,259 @@
-/** Makes JSON of the keys and values that were written with a schema of a registry. */
+/** Makes JSON of the keys and values that were written with a schema of a registry, or that the reader has explained. */
 
 import type { FetchedRecord, FetchedRecords } from "../client/consumer/fetched.ts";
-import { messageOf } from "../core/errors.ts";
-import { checkNesting } from "../core/exact_json.ts";
-import { RecentMap } from "../core/recent_map.ts";
-import type { Clock, Timers } from "../platform/platform.ts";
-import { within } from "../platform/within.ts";
-import type { Schema } from "../schemas/schema.ts";
-import { type SchemaData, schemaDataOf, type SchemaName } from "../schemas/wire_format.ts";
-import { RegistryError } from "./errors.ts";
+import { concatenate } from "../core/byte_writer.ts";
+import { WrittenJson } from "../core/exact_json.ts";
+import { type RecordPart, type SchemaData, schemaDataOf } from "../schemas/wire_format.ts";
+import type { FencedSchema } from "./fence/fenced_schema.ts";
+import { type Item, JOB_BYTES, JOB_ITEMS, type Outcome, outcomesOf } from "./fence/record_jobs.ts";
+import {
+  type FindOptions,
+  type FoundSchema,
+  FoundSchemas,
+  mayBeNumbers,
+  NUMBER_BYTES,
+  type Use,
+} from "./found_schemas.ts";
+import { type PlainType, readPlain } from "./plain_types.ts";
 
-/** A schema. Its finder may add other facts. */
-export interface FoundSchema {
-  readonly parsed: Schema;
-}
+const PARTS = ["key", "value"] as const;
+const SAMPLE = 64;
+/** The path to the first message of a Protobuf schema. */
+const FIRST_MESSAGE = Uint8Array.of(0);
+/** How many records that passed a limit are remembered: dashboards ask for the same ones again and again. */
+const MAX_REMEMBERED = 1_000;
 
-/** A decoded key or value. */
+/** What was made of a key or value. */
 export interface Decoded<Found extends FoundSchema = FoundSchema> {
-  readonly schema: Found;
-  readonly json: string;
+  /** UTF-8; null when it stays bytes. */
+  readonly json: Uint8Array | null;
+  /** Null when no schema of the registry was used. */
+  readonly schema: Found | null;
+  /** Why it stays bytes, or what is odd in its JSON. */
+  readonly problem: string | null;
+  /** Whether it passed a limit of the fence, which took long. */
+  readonly isAtLimit?: boolean;
 }
 
-/** A record and its decoded key and value. They are decoded at each access. */
+/** A record with what was made of its key and value; nothing for those that name no schema. */
 export type ReadableRecord<Found extends FoundSchema = FoundSchema> = FetchedRecord & {
   readonly decodedKey?: Decoded<Found> | undefined;
   readonly decodedValue?: Decoded<Found> | undefined;
 };
 
-export interface ReadableOptions<Found extends FoundSchema> {
-  readonly clock: Pick<Clock, "monotonicMs">;
-  readonly timers: Pick<Timers, "after">;
-  /** Finds the schema that a record refers to; null when it is unknown. Rejects when it cannot be read. */
-  find(name: SchemaName, topic: string): Promise<Found | null>;
-  /** How long records wait for their schemas, in milliseconds. */
-  readonly timeoutMs: number;
-  /** Called once with the reason when records are shown as bytes. */
-  onProblem?(reason: string): void;
+/** The fields that a record in JSON has for what was made of its key or value. */
+export function decodedFields(part: RecordPart, decoded: Decoded | undefined): object | undefined {
+  if (decoded === undefined) return undefined;
+  const { json, problem } = decoded;
+  return {
+    ...json &&
+      { [part === "key" ? "decodedKey" : "decodedValue"]: new WrittenJson(json) },
+    ...problem !== null && { [`${part}Problem`]: problem },
+  };
 }
+
+/** How the reader wants a key or value read: as a plain type, or with a schema of its own. */
+export type ReadAs = PlainType | FencedSchema;
 
 /** The options of a reader. */
 export interface Reading<Found extends FoundSchema> {
-  /** Calls the function for each record while it returns true; `FetchedRecords.forEach` by default. */
-  readonly walk?: (visit: (record: FetchedRecord) => boolean) => void | Promise<void>;
+  /** Calls the function for each record while it gives true. By default in one go. */
+  readonly walk?: (visit: (record: FetchedRecord) => boolean | Promise<boolean>) => Promise<void>;
   /** Whether the reader may see a schema; by default everybody may. */
   readonly maySee?: (schema: Found) => boolean;
+  /** Awaited whenever some decoded records were shown, which may be far larger than their bytes. */
+  readonly onProgress?: () => Promise<void>;
+  readonly readAs?: { readonly [part in RecordPart]?: ReadAs | undefined };
 }
 
-/** How long a schema is remembered that no record has, in milliseconds. */
-const MAX_IDLE_MS = 300_000;
-/** The delay before an unavailable schema is requested again, in milliseconds. */
-const RETRY_MS = 30_000;
-/** How many schemas are fetched in parallel: any bytes that begin with 0 may look like a schema id. */
-const MAX_TOGETHER = 100;
-/** Error codes from here on mean that the registry failed, and say nothing about the schema. */
-const OUTAGES = 50_000;
+export interface ReadableOptions<Found extends FoundSchema> extends FindOptions<Found> {
+  /** The largest JSON of one key or value, in bytes. */
+  readonly maxJsonBytes: number;
+}
 
-/** The schemas of a topic's records. */
-class TopicSchemas<Found> {
-  /** For an unavailable schema: when it may be requested again, in monotonic milliseconds. */
-  readonly byName: RecentMap<SchemaName, Found | number>;
-  /** Until then nothing is looked for. */
-  pausedUntilMs = -Infinity;
+type Held<Found extends FoundSchema> = {
+  -readonly [K in keyof ReadableRecord<Found>]: ReadableRecord<Found>[K];
+};
 
-  constructor(nowMs: () => number) {
-    this.byName = new RecentMap(MAX_IDLE_MS, nowMs);
-  }
+/** A key or value that goes behind the fence. */
+interface Pending<Found extends FoundSchema> extends Item {
+  readonly record: number;
+  readonly part: RecordPart;
+  /** Null with the reader's own schema. */
+  readonly use: Use<Found> | null;
 }
 
 export class ReadableRecords<Found extends FoundSchema = FoundSchema> {
-  readonly #options: ReadableOptions<Found>;
-  readonly #nowMs: () => number;
-  readonly #topics: RecentMap<string, TopicSchemas<Found>>;
-  readonly #told = new Set<"failed" | "unknown">();
+  readonly #maxJsonBytes: number;
+  readonly #schemas: FoundSchemas<Found>;
+  readonly #atLimit = new Map<string, Decoded<Found>>();
 
   constructor(options: ReadableOptions<Found>) {
-    this.#options = options;
-    this.#nowMs = () => options.clock.monotonicMs();
-    this.#topics = new RecentMap(MAX_IDLE_MS, this.#nowMs);
+    this.#maxJsonBytes = options.maxJsonBytes;
+    this.#schemas = new FoundSchemas(options);
   }
 
-  /** Shows every record to `visit`, as `FetchedRecords.forEach` does, and waits where schemas have to be found. */
+  /** Shows every record to `visit`, as `FetchedRecords.forEach` does. Those with schemas are decoded in groups first. */
   async forEach(
     fetched: FetchedRecords,
     visit: (record: ReadableRecord<Found>) => boolean,
-    { walk = (visitEach) => fetched.forEach(visitEach), maySee = () => true }: Reading<Found> = {},
+    reading: Reading<Found> = {},
   ): Promise<void> {
-    const schemas = this.#ofTopic(fetched.topic);
-    const decoded = (data: SchemaData | null) => {
-      const schema = data === null ? undefined : schemas.byName.get(data.schema);
-      return typeof schema === "object" && maySee(schema) ? decode(data!.data, schema) : undefined;
+    const { walk = (visitEach) => fetched.forEachWaiting(visitEach), readAs } = reading;
+    const isChosen = readAs?.key !== undefined || readAs?.value !== undefined;
+    let [group, bytes] = [[] as Held<Found>[], 0];
+    // Groups grow, so that a reader of few records does not wait for many.
+    let size = 1;
+    const show = () => {
+      const records = group;
+      [group, bytes, size] = [[], 0, Math.min(JOB_ITEMS, size * 8)];
+      return this.#show(records, fetched, visit, reading);
     };
-    const missing = new Set<SchemaName>();
-    let next = fetched.fromOffset;
-    do {
-      if (missing.size > 0) await this.#findAll([...missing], fetched.topic, schemas);
-      missing.clear();
-      await walk((record) => {
-        if (record.offset < next) return true;
-        const { key, value, headers } = record;
-        const keyData = schemaDataOf("key", key, headers);
-        const valueData = schemaDataOf("value", value, headers);
-        if (keyData !== null) this.#addMissing(keyData.schema, schemas, missing);
-        if (valueData !== null) this.#addMissing(valueData.schema, schemas, missing);
-        // What later records need is found together with it.
-        if (missing.size > 0) return missing.size < MAX_TOGETHER;
-        next = record.offset + 1;
-        if (keyData === null && valueData === null) return visit(record);
-        const { offset, timestamp } = record;
-        return visit({
-          ...{ offset, timestamp, key, value, headers },
-          get decodedKey() {
-            return decoded(keyData);
-          },
-          get decodedValue() {
-            return decoded(valueData);
-          },
-        });
-      });
-    } while (missing.size > 0);
+    await walk((record) => {
+      const { key, value, headers } = record;
+      const isPlain = group.length === 0 && !isChosen && schemaDataOf("key", key, headers) === null &&
+        schemaDataOf("value", value, headers) === null;
+      if (isPlain) return visit(record);
+      const { offset, timestamp } = record;
+      group.push({ offset, timestamp, key, value, headers, decodedKey: undefined, decodedValue: undefined });
+      bytes += (key?.length ?? 0) + (value?.length ?? 0);
+      // Whether data are numbers shows in their neighbours.
+      const mayBeNumber = key?.length === NUMBER_BYTES || value?.length === NUMBER_BYTES;
+      return group.length < (mayBeNumber ? Math.max(size, SAMPLE) : size) && bytes < JOB_BYTES || show();
+    });
+    if (group.length > 0) await show();
   }
 
-  #ofTopic(topic: string): TopicSchemas<Found> {
-    let schemas = this.#topics.get(topic);
-    if (schemas === undefined) this.#topics.set(topic, schemas = new TopicSchemas(this.#nowMs));
-    return schemas;
-  }
-
-  #addMissing(name: SchemaName, schemas: TopicSchemas<Found>, missing: Set<SchemaName>): void {
-    const known = schemas.byName.get(name);
-    if (typeof known === "object") return;
-    const nowMs = this.#nowMs();
-    if (nowMs >= schemas.pausedUntilMs && nowMs >= (known ?? -Infinity)) missing.add(name);
-  }
-
-  async #findAll(names: readonly SchemaName[], topic: string, schemas: TopicSchemas<Found>): Promise<void> {
-    const { timers, timeoutMs } = this.#options;
-    try {
-      const finding = Promise.all(names.map((name) => this.#find(name, topic, schemas)));
-      if (await within(timers, timeoutMs, finding) === null) {
-        throw new Error(`no answer within ${timeoutMs} ms`);
+  /** Resolves with whether `visit` wants more. */
+  async #show(
+    records: readonly Held<Found>[],
+    { topic, partition }: FetchedRecords,
+    visit: (record: ReadableRecord<Found>) => boolean,
+    reading: Reading<Found>,
+  ): Promise<boolean> {
+    const placeOf = ({ record, part, bytes }: Pending<Found>) =>
+      `${topic} ${partition} ${records[record]!.offset} ${
+        records[record]!.timestamp
+      } ${part} ${bytes.length}`;
+    const pending = (await this.#prepare(records, topic, reading)).filter((one) => {
+      const known = this.#atLimit.size === 0 ? undefined : this.#atLimit.get(placeOf(one));
+      if (known !== undefined) put(records[one.record]!, one.part, known);
+      return known === undefined;
+    });
+    let [done, shown] = [0, 0];
+    const showReady = () => {
+      for (const end = pending[done]?.record ?? records.length; shown < end; shown++) {
+        const record = records[shown]!;
+        if (!visit(record)) return false;
+        record.decodedKey = record.decodedValue = undefined;
       }
-    } catch (error) {
-      schemas.pausedUntilMs = this.#nowMs() + RETRY_MS;
-      this.#tell("failed", names[0]!, messageOf(error));
+      return true;
+    };
+    if (!showReady()) return false;
+    const task = { kind: "decode", maxJsonBytes: this.#maxJsonBytes } as const;
+    for await (const outcomes of outcomesOf(pending, { task, party: `reading ${topic}` })) {
+      outcomes.forEach(({ problem }, index) => {
+        const doubt = problem && pending[done + index]!.use?.doubt;
+        if (doubt) doubt.hasNumbers = true;
+      });
+      for (const outcome of outcomes) {
+        const one = pending[done++]!;
+        const decoded = decodedOf(one, outcome);
+        put(records[one.record]!, one.part, decoded);
+        if (!decoded.isAtLimit) continue;
+        if (this.#atLimit.size === MAX_REMEMBERED) this.#atLimit.clear();
+        this.#atLimit.set(placeOf(one), { ...decoded, isAtLimit: false });
+      }
+      if (!showReady()) return false;
+      await reading.onProgress?.();
     }
+    return true;
   }
 
-  async #find(name: SchemaName, topic: string, schemas: TopicSchemas<Found>): Promise<void> {
-    let found: Found | null = null;
-    let reason = "the registry has no such schema";
-    try {
-      found = await this.#options.find(name, topic);
-    } catch (error) {
-      if (!(error instanceof RegistryError) || error.code >= OUTAGES) throw error;
-      reason = error.message;
-    }
-    schemas.byName.set(name, found ?? this.#nowMs() + RETRY_MS);
-    if (found === null) this.#tell("unknown", name, reason);
-  }
-
-  #tell(what: "failed" | "unknown", name: SchemaName, reason: string): void {
-    if (this.#told.has(what)) return;
-    this.#told.add(what);
-    this.#options.onProblem?.(`records are shown as bytes, without schema ${name}: ${reason}`);
+  /** Decides how each key and value is read, and does at once what needs no schema. */
+  async #prepare(
+    records: readonly Held<Found>[],
+    topic: string,
+    { readAs = {}, maySee = () => true }: Reading<Found>,
+  ): Promise<Pending<Found>[]> {
+    const named = PARTS.map((part) => records.map((one) => schemaDataOf(part, one[part], one.headers)));
+    const [keys, values] = await Promise.all(
+      PARTS.map((part, at) =>
+        this.#schemas.find(readAs[part] === undefined ? named[at]! : [], { topic, part, maySee })
+      ),
+    );
+    const pending: Pending<Found>[] = [];
+    records.forEach((held, record) => {
+      for (const part of PARTS) {
+        const [bytes, chosen, data] = [
+          held[part],
+          readAs[part],
+          named[part === "key" ? 0 : 1]![record] ?? null,
+        ];
+        if (bytes === null) continue;
+        if (typeof chosen === "string") put(held, part, { schema: null, ...readPlain(chosen, bytes) });
+        else if (chosen !== undefined) {
+          for (const one of readingsOf(chosen, bytes, data)) {
+            pending.push({ record, part, schema: chosen, bytes: one, use: null });
+          }
+        } else if (data !== null) {
+          const use = (part === "key" ? keys : values)!(data, bytes.length);
+          if (typeof use === "string") put(held, part, { json: null, schema: null, problem: use });
+          else {pending.push({
+              record,
+              part,
+              schema: use.found.schema,
+              bytes: data.data,
+              use,
+            });}
+        }
+      }
+    });
+    return pending;
   }
 }
 
-/** Undefined for what only looks as if it had this schema. */
-function decode<Found extends FoundSchema>(data: Uint8Array, schema: Found): Decoded<Found> | undefined {
-  try {
-    const json = schema.parsed.decode(data);
-    checkNesting(json);
-    return { schema, json };
-  } catch {
-    return undefined;
-  }
+/** The data for the reader's own schema. Bytes that seem to begin with an id may also be data from the first byte on. */
+function readingsOf({ source }: FencedSchema, bytes: Uint8Array, named: SchemaData | null): Uint8Array[] {
+  if (named?.isInHeader) return [named.data];
+  const whole = source.type === "PROTOBUF" ? concatenate([FIRST_MESSAGE, bytes]) : bytes;
+  return named === null ? [whole] : [named.data, whole];
+}
+
+/** The reading that fits, of those with and without an id in front. */
+function betterOf<Found extends FoundSchema>(first: Decoded<Found>, second: Decoded<Found>): Decoded<Found> {
+  if (second.problem !== null) return first;
+  if (first.problem !== null) return second;
+  return {
+    json: null,
+    schema: null,
+    problem: "the given schema fits both with and without an id in the first bytes",
+  };
+}
+
+function decodedOf<Found extends FoundSchema>(
+  { use, schema }: Pending<Found>,
+  { bytes, problem }: Outcome,
+): Decoded<Found> {
+  const found = use?.found ?? null;
+  if (use?.doubt?.hasNumbers) return { json: null, schema: null, problem: mayBeNumbers(use.found.id) };
+  if (problem === null) return { json: bytes, schema: found, problem };
+  // Valid JSON is no accident, but many bytes are valid Avro or Protobuf in part.
+  const isAccident = use?.isForeign && problem.kind === "breach" && schema.source.type !== "JSON";
+  const text = `${found === null ? "the given schema" : `schema ${found.id}`}: ${problem.text}`;
+  return {
+    json: isAccident ? null : bytes,
+    schema: found,
+    problem: text,
+    isAtLimit: problem.kind === "limit",
+  };
+}
+
+function put<Found extends FoundSchema>(
+  record: Held<Found>,
+  part: RecordPart,
+  decoded: Decoded<Found>,
+): void {
+  if (part === "key") record.decodedKey = record.decodedKey ? betterOf(record.decodedKey, decoded) : decoded;
+  else record.decodedValue = record.decodedValue ? betterOf(record.decodedValue, decoded) : decoded;
 }

@@ -22,8 +22,8 @@ export interface Metadata {
   readonly sensitive?: readonly string[];
 }
 
-/** Rules that clients apply to data. */
-export type RuleSet = Readonly<Record<string, readonly Rule[] | undefined>>;
+/** Lists of rules that clients apply to data, and settings for them such as `enableAt`. */
+export type RuleSet = Readonly<Record<string, unknown>>;
 
 export interface Rule {
   readonly name?: string;
@@ -54,6 +54,8 @@ export interface StoredSchema {
   readonly deleted: boolean;
   /** The GUID that another registry gave it. */
   readonly guid?: string;
+  /** The fields of its record that Sluice does not know. They are written again with it. */
+  readonly others?: object;
   /** When its record was written, in milliseconds. It is not in the record itself. */
   readonly writtenMs?: number;
 }
@@ -66,6 +68,10 @@ export interface RegistryConfig {
   readonly compatibilityLevel?: string;
   readonly normalize?: boolean;
   readonly validateFields?: boolean;
+  readonly validateNewSchemas?: boolean;
+  /** These two are kept for the clients that read them. */
+  readonly validateRules?: boolean;
+  readonly aliasForDeks?: string;
   readonly alias?: string;
   readonly compatibilityGroup?: string;
   readonly compatibilityPolicy?: string;
@@ -101,6 +107,13 @@ export type RegistryRecord =
    * the schemas with these ids may be deleted while data still refer to them.
    */
   | { readonly type: "NOOP"; readonly value: { readonly maxIds: Readonly<Record<string, number>> } | null };
+
+/** A record of a schema that cannot be served. Its id is still never given to another schema. */
+export interface UnreadableRecord {
+  readonly type: "UNREADABLE";
+  readonly subject: string;
+  readonly id: number | null;
+}
 
 /** A record as bytes. */
 export interface EncodedRecord {
@@ -165,6 +178,7 @@ function schemaValue(
     ...(ruleSet === null ? {} : { ruleSet }),
     schema,
     deleted,
+    ...version.others,
   };
 }
 
@@ -173,21 +187,26 @@ export function decodeRecord(
   key: Uint8Array | null,
   value: Uint8Array | null,
   writtenMs?: number,
-): RegistryRecord | null {
-  try {
-    const name = key === null ? null : jsonOf(key);
-    const content = value === null || value.length === 0 ? null : jsonOf(value);
-    const record = recordOf(name, content);
-    if (record?.type !== "SCHEMA" || record.value === null || writtenMs === undefined) return record;
-    return { ...record, value: { ...record.value, writtenMs } };
-  } catch {
-    return null;
+): RegistryRecord | UnreadableRecord | null {
+  const name = key === null ? null : jsonOf(key);
+  const content = value === null || value.length === 0 ? null : jsonOf(value);
+  const record = recordOf(name, content);
+  if (record === null && name?.keytype === "SCHEMA") {
+    const id = Number(content?.id);
+    return { type: "UNREADABLE", subject: String(name.subject), id: Number.isSafeInteger(id) ? id : null };
   }
+  if (record?.type !== "SCHEMA" || record.value === null || writtenMs === undefined) return record;
+  return { ...record, value: { ...record.value, writtenMs } };
 }
 
+/** Undefined for what is not JSON. */
 // deno-lint-ignore no-explicit-any -- callers check its type
 function jsonOf(bytes: Uint8Array): any {
-  return JSON.parse(decodeUtf8(bytes, 0, bytes.length));
+  try {
+    return JSON.parse(decodeUtf8(bytes, 0, bytes.length));
+  } catch {
+    return undefined;
+  }
 }
 
 // deno-lint-ignore no-explicit-any -- JSON that is looked at here
@@ -219,12 +238,10 @@ function recordOf(key: any, value: any): RegistryRecord | null {
 }
 
 // deno-lint-ignore no-explicit-any -- JSON that is looked at here
-function isSchema({ id, schema, references, metadata, ruleSet }: any): boolean {
-  const isListOf = (list: unknown, fits: (one: unknown) => boolean) =>
-    Array.isArray(list ?? []) && (list as unknown[] ?? []).every(fits);
-  return Number.isSafeInteger(id) && typeof schema === "string" && isFields(metadata ?? {}) &&
-    isListOf(references, isReference) && isFields(ruleSet ?? {}) &&
-    Object.values(ruleSet ?? {}).every((rules) => isListOf(rules, isFields));
+function isSchema({ id, schema, references }: any): boolean {
+  const list = references ?? [];
+  return Number.isSafeInteger(id) && typeof schema === "string" && Array.isArray(list) &&
+    list.every(isReference);
 }
 
 function isReference(value: unknown): boolean {
@@ -234,17 +251,31 @@ function isReference(value: unknown): boolean {
 
 // deno-lint-ignore no-explicit-any -- JSON that is looked at here
 function storedSchema(subject: string, version: number, value: any): StoredSchema {
+  const {
+    subject: _,
+    version: __,
+    id,
+    schemaType,
+    references,
+    metadata,
+    ruleSet,
+    schema,
+    deleted,
+    guid,
+    ...others
+  } = value;
   return {
     subject,
     version,
-    id: value.id,
-    schemaType: value.schemaType ?? "AVRO",
-    references: value.references ?? NO_REFERENCES,
-    metadata: value.metadata ?? null,
-    ruleSet: value.ruleSet ?? null,
-    schema: value.schema,
-    deleted: value.deleted === true,
-    ...(typeof value.guid === "string" ? { guid: value.guid } : {}),
+    id,
+    schemaType: schemaType ?? "AVRO",
+    references: references ?? NO_REFERENCES,
+    metadata: isFields(metadata) ? metadata : null,
+    ruleSet: isFields(ruleSet) ? ruleSet : null,
+    schema,
+    deleted: deleted === true,
+    ...(typeof guid === "string" ? { guid } : {}),
+    ...(Object.keys(others).length === 0 ? {} : { others }),
   };
 }
 

@@ -6,8 +6,8 @@ import { refusals } from "./errors.ts";
 import type { RegistryRecord, StoredSchema } from "./records.ts";
 import type { Basis, Decision } from "./registry.ts";
 import { checkRules } from "./rules.ts";
-import { canonical, checkFlaws, findRegistered, findSame, type SentSchema } from "./sent.ts";
-import type { RegistryState } from "./state.ts";
+import { canonical, checkFlaws, findRegistered, findSame, findVerbatim, type SentSchema } from "./sent.ts";
+import type { Content, RegistryState } from "./state.ts";
 import { contextOf, DEFAULT_CONTEXT } from "./subjects.ts";
 import { withTags } from "./tagging.ts";
 
@@ -37,16 +37,18 @@ export async function register(request: SentSchema, basis: Basis): Promise<Decis
   checkRules(request.ruleSet);
   const untagged = whole(request, isImport ? undefined : previous);
   const sent = request.tagging === undefined ? untagged : await withTags(untagged, previous, basis);
-  const found = await canonical(sent, basis, sent.id === null ? "without" : "with");
-  const { parsed, text } = found;
   const config = state.configFor(subject);
   const hasOwnRules = config !== null && Object.keys(config).some((name) => /^(default|override)/.test(name));
   const wanted = sent.version !== null && sent.version > 0 ? sent.version : null;
   const comparable = comparableTo(sent.version, versions, isImport);
+  const fits = (one: StoredSchema | undefined): one is StoredSchema =>
+    one !== undefined && (sent.id === null || sent.id === one.id);
+  const verbatim = hasOwnRules ? undefined : await findVerbatim(sent, comparable, basis);
+  if (fits(verbatim)) return { records: [], result: { version: verbatim, isCompleted: false } };
+  const found = await canonical(sent, basis, sent.id === null ? "without" : "with");
+  const { parsed, text } = found;
   const existing = hasOwnRules ? undefined : await findSame(found, comparable, basis);
-  if (existing !== undefined && (sent.id === null || sent.id === existing.id)) {
-    return { records: [], result: { version: existing, isCompleted: false } };
-  }
+  if (fits(existing)) return { records: [], result: { version: existing, isCompleted: false } };
   checkWritable(subject, basis);
   checkMode(sent, mode);
   const nextVersion = (state.versions(subject).at(-1)?.version ?? 0) + 1;
@@ -57,9 +59,7 @@ export async function register(request: SentSchema, basis: Basis): Promise<Decis
   const isCompleted = !isImport &&
     (request.schema.trim() === "" || contract.metadata !== null || contract.ruleSet !== null);
   const same = findRegistered(schema, comparable);
-  if (same !== undefined && (sent.id === null || sent.id === same.id)) {
-    return { records: [], result: { version: same, isCompleted } };
-  }
+  if (fits(same)) return { records: [], result: { version: same, isCompleted } };
   checkFlaws(found, basis);
   if (!isImport) {
     const messages = await incompatibilities({ ...schema, parsed }, versions, basis);
@@ -104,7 +104,13 @@ function idFor(schema: SentSchema, { state }: Basis): number {
   const context = contextOf(schema.subject);
   if (schema.id === null) return state.idOf(schema, context) ?? state.maxId(context) + 1;
   const [other] = state.byId(schema.id, context);
-  if (other !== undefined && other.schema !== schema.schema) {
+  const meaningOf = ({ schemaType, schema, references }: Content) =>
+    JSON.stringify([
+      schemaType,
+      schema,
+      references.map(({ name, subject, version }) => [name, subject, version]),
+    ]);
+  if (other !== undefined && meaningOf(other) !== meaningOf(schema)) {
     throw refusals.notPermitted(
       `Overwrite new schema with id ${schema.id} in context ${context} is not permitted.`,
     );

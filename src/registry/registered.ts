@@ -1,26 +1,124 @@
-/** The registry as the broker sees it, which checks the schemas of records. */
+/** The registry as the broker sees it. */
 
-import type { RegisteredSchema, RegisteredSchemas } from "../schemas/registered.ts";
-import { SchemaError } from "../schemas/schema.ts";
-import { RegistryError } from "./errors.ts";
+import { decodeUtf8 } from "../core/utf8.ts";
+import type {
+  Inspection,
+  RegisteredSchema,
+  RegisteredSchemas,
+  SchemaAnswer,
+  SchemaQuestion,
+  SubjectRights,
+} from "../schemas/registered.ts";
+import type { SchemaType } from "../schemas/schema.ts";
+import { refusals, RegistryError } from "./errors.ts";
+import { type Outcome, outcomesOf } from "./fence/record_jobs.ts";
+import type { StoredSchema } from "./records.ts";
+import { register } from "./register.ts";
 import type { Registry } from "./registry.ts";
+import { findNamed, versionsLike } from "./schema_named.ts";
+import { plainSchema } from "./sent.ts";
+import { isValidSubject, parseSubject, subjectText, topicOf } from "./subjects.ts";
 
-/** Only the default context counts, because records cannot name another. */
+/** An answer names so many subjects at most, those of the topic first. */
+const MAX_SUBJECTS = 100;
+
+class Versions implements RegisteredSchema {
+  readonly all: readonly StoredSchema[];
+
+  constructor(all: readonly StoredSchema[]) {
+    this.all = all;
+  }
+
+  isOf(subject: string): boolean {
+    return this.all.some((one) => one.subject === subject && !one.deleted);
+  }
+}
+
+/** For validation only the default context counts, because records cannot name another. */
 export function registeredSchemas(registry: Registry): RegisteredSchemas {
   return {
-    find(name): RegisteredSchema | null {
-      const { state, schemas } = registry.known;
-      const versions = typeof name === "number" ? state.byId(name) : state.byGuid(name);
-      const [first] = versions;
-      if (first === undefined) return null;
-      return {
-        isOf: (subject) => versions.some((one) => one.subject === subject && !one.deleted),
-        parsed: () =>
-          schemas.stored(first, state).catch((error) => {
-            throw error instanceof RegistryError ? new SchemaError(error.message) : error;
-          }),
-      };
+    find(name) {
+      const { state } = registry.known;
+      const versions = typeof name === "number" ? state.byId(name) : state.hasGuids ? state.byGuid(name) : [];
+      return versions.length === 0 ? null : new Versions(versions);
     },
     refresh: () => registry.refresh(),
+    indexGuids: () => registry.indexGuids(),
+    async *inspect(found, { topic, checksData }) {
+      const { state, schemas } = registry.known;
+      const items = found.map(({ schema, data }) => ({
+        schema: schemas.stored((schema as Versions).all[0]!, state),
+        bytes: data,
+      }));
+      for await (
+        const outcomes of outcomesOf(items, {
+          task: { kind: "inspect", checksData },
+          party: `checking ${topic}`,
+        })
+      ) {
+        yield outcomes.map(inspectionOf);
+      }
+    },
+    answer: (question, rights) =>
+      answerOf(question, rights, registry).catch((error) => {
+        if (error instanceof RegistryError) return { code: error.code, message: error.message };
+        throw error;
+      }),
   };
+}
+
+function inspectionOf({ bytes, problem }: Outcome): Inspection {
+  if (problem === null || problem.kind === "remark") {
+    return { recordName: decodeUtf8(bytes!, 0, bytes!.length) };
+  }
+  return { problem: problem.text, isAtLimit: problem.kind === "limit" };
+}
+
+async function answerOf(
+  question: SchemaQuestion,
+  rights: SubjectRights,
+  registry: Registry,
+): Promise<SchemaAnswer> {
+  const stored = await versionFor(question, rights, registry);
+  const { state, schemas } = registry.known;
+  const { source, failure } = schemas.stored(stored, state);
+  if (failure !== null) throw refusals.invalidSchema(failure.message);
+  const topic = topicOf(question.subject);
+  const isOwn = (subject: string) => Number(parseSubject(subject).name.startsWith(`${topic}-`));
+  const subjects = [...new Set(versionsLike(stored, state).map(({ subject }) => subject))]
+    .filter((subject) => rights.maySee(topicOf(subject))).sort((a, b) => isOwn(b) - isOwn(a));
+  return { id: stored.id, subjects: subjects.slice(0, MAX_SUBJECTS), source };
+}
+
+async function versionFor(
+  { name, text, ...question }: SchemaQuestion,
+  rights: SubjectRights,
+  registry: Registry,
+): Promise<StoredSchema> {
+  const topic = topicOf(question.subject);
+  if (name !== null) {
+    const found = await findNamed(name, topic, registry);
+    const isSeen = found !== undefined &&
+      versionsLike(found, registry.known.state).some(({ subject }) => rights.maySee(topicOf(subject)));
+    if (!isSeen) throw refusals.noSchema(name);
+    return found;
+  }
+  if (!isValidSubject(question.subject)) throw refusals.invalidSubject(question.subject);
+  const { state } = await registry.newest();
+  const subject = state.behind(subjectText(parseSubject(question.subject)));
+  if (text === null ? !rights.maySee(topicOf(subject)) : !rights.mayChange(topicOf(subject))) {
+    throw new RegistryError(
+      40301,
+      `the subject "${subject}" needs ${text === null ? "DESCRIBE" : "WRITE"} on the topic "${
+        topicOf(subject)
+      }"`,
+    );
+  }
+  if (text !== null) {
+    const sent = plainSchema({ subject, schema: text.text, schemaType: text.type as SchemaType });
+    return (await registry.change((basis) => register(sent, basis))).version;
+  }
+  const newest = state.version(subject, "latest");
+  if (newest === undefined) throw refusals.noSubject(subject);
+  return newest;
 }

@@ -1,13 +1,14 @@
 /** The schema registry of a node. It answers from the latest state of the topic that all nodes share. */
 
-import type { Loop } from "../core/runner.ts";
+import type { Logger } from "../core/logger.ts";
+import { type Loop, runSteps } from "../core/runner.ts";
 import { backoffMs } from "../platform/backoff.ts";
 import { BrokerError, isRetriable } from "../client/errors.ts";
 import { NetworkError } from "../platform/network.ts";
 import type { Random, Timers } from "../platform/platform.ts";
 import { ErrorCode } from "../protocol/error_codes.ts";
-import type { ParserOf } from "../schemas/parse.ts";
 import { refusals, RegistryError } from "./errors.ts";
+import type { Fence } from "./fence/fence.ts";
 import { ParsedSchemas } from "./parsed.ts";
 import type { RegistryRecord } from "./records.ts";
 import type { RegistryState } from "./state.ts";
@@ -23,6 +24,7 @@ export interface Decision<T> {
 export interface Basis {
   readonly state: RegistryState;
   readonly schemas: ParsedSchemas;
+  readonly logger: Pick<Logger, "warn">;
   /** The compatibility level where none was set. */
   readonly defaultLevel: string;
   /** Whether new schemas must have no flaws. */
@@ -36,7 +38,8 @@ export interface RegistryParts {
   readonly topic: Pick<SchemasTopic, "state" | "read" | "take" | "hasWritten">;
   readonly loop: Loop & { readonly timers: Pick<Timers, "sleep"> };
   readonly random: Random;
-  readonly parserOf: ParserOf;
+  readonly fence: Fence;
+  readonly logger: Pick<Logger, "warn">;
   readonly defaultLevel: string;
   readonly isStrict: boolean;
 }
@@ -56,7 +59,7 @@ export class Registry {
 
   constructor(parts: RegistryParts) {
     this.#parts = parts;
-    this.#schemas = new ParsedSchemas(parts.parserOf, parts.loop);
+    this.#schemas = new ParsedSchemas(parts.fence, parts.loop.clock);
   }
 
   /**
@@ -64,8 +67,8 @@ export class Registry {
    * id.
    */
   get known(): Basis {
-    const { topic, defaultLevel, isStrict } = this.#parts;
-    return { state: topic.state, schemas: this.#schemas, defaultLevel, isStrict };
+    const { topic, logger, defaultLevel, isStrict } = this.#parts;
+    return { state: topic.state, schemas: this.#schemas, logger, defaultLevel, isStrict };
   }
 
   /** Resolves when {@link known} is the newest state. Throws {@link RegistryError} when it cannot be read. */
@@ -75,6 +78,18 @@ export class Registry {
     } catch (error) {
       throw storeFailure(error);
     }
+  }
+
+  /** Prepares `byGuid` of the known state in steps. */
+  async indexGuids(): Promise<void> {
+    const { state } = this.known;
+    if (!state.hasGuids) {
+      await runSteps(state.indexGuids(), { loop: this.#parts.loop, what: "indexing schemas" });
+    }
+  }
+
+  close(): void {
+    this.#parts.fence.close();
   }
 
   /** The newest state, or the last one that was read while no broker answers. */

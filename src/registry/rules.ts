@@ -1,5 +1,6 @@
 /** What the rules of a schema, or of a subject's settings, must have. Clients apply them, and rely on it. */
 
+import { listsOf } from "./data_contract.ts";
 import { refusals } from "./errors.ts";
 import type { Rule, RuleSet } from "./records.ts";
 
@@ -15,8 +16,8 @@ const MODES: Readonly<Record<string, readonly string[]>> = {
 /** Throws `RegistryError` for rules that clients could not apply. */
 export function checkRules(rules: RuleSet | null | undefined): void {
   const names = new Set<string>();
-  for (const [list, ofList] of Object.entries(rules ?? {})) {
-    for (const rule of ofList ?? []) {
+  for (const [list, ofList] of listsOf(rules)) {
+    for (const rule of ofList) {
       const { name = "" } = rule;
       if (names.has(name)) throw refusals.invalidRules(`Found rule with duplicate name '${name}'`);
       names.add(name);

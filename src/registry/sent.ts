@@ -1,14 +1,18 @@
 /** Schemas as clients send them, and the registered versions that are equal. */
 
-import type { Schema } from "../schemas/schema.ts";
 import type { Candidate } from "./compatibility.ts";
 import { contractOf, isSameButForNumber, isSameContract } from "./data_contract.ts";
 import { refusals } from "./errors.ts";
-import { unusable } from "./parsed.ts";
+import type { FencedSchema } from "./fence/fenced_schema.ts";
+import type { SchemaFacts } from "./fence/messages.ts";
+import { refusing, unusable } from "./parsed.ts";
 import type { SchemaReference, StoredSchema } from "./records.ts";
 import type { Basis } from "./registry.ts";
 import { contextOf, subjectSeenFrom } from "./subjects.ts";
 import type { TagChanges } from "./tagging.ts";
+
+/** More text than a record can hold. */
+const MAX_SCHEMA_LENGTH = 1_048_576;
 
 /** A schema as it was sent. */
 export interface SentSchema extends Omit<StoredSchema, "id" | "version" | "deleted"> {
@@ -22,6 +26,37 @@ export interface SentSchema extends Omit<StoredSchema, "id" | "version" | "delet
   readonly tagging?: TagChanges;
 }
 
+/** A schema that was sent without references, metadata and options. */
+export function plainSchema(given: Pick<SentSchema, "subject" | "schema" | "schemaType">): SentSchema {
+  return {
+    ...given,
+    references: [],
+    metadata: null,
+    ruleSet: null,
+    id: null,
+    version: null,
+    normalize: false,
+  };
+}
+
+/**
+ * The version that has exactly the text that was sent. Most requests are for one, and so need no parser. That also finds
+ * versions from another registry that the parser refuses.
+ */
+export async function findVerbatim(
+  sent: SentSchema,
+  versions: readonly StoredSchema[],
+  basis: Basis,
+): Promise<StoredSchema | undefined> {
+  const found = find(sent, versions);
+  if (found === undefined || !isNormalized(sent, basis)) return found;
+  return await basis.schemas.stored(found, basis.state).whyUnusable() === null ? undefined : found;
+}
+
+function isNormalized({ normalize, subject }: SentSchema, { state }: Basis): boolean {
+  return normalize || state.configFor(subject)?.normalize === true;
+}
+
 /** The version of a subject that has this schema; undefined when it is not there. */
 export async function lookUp(
   sent: SentSchema,
@@ -30,12 +65,14 @@ export async function lookUp(
 ): Promise<StoredSchema | undefined> {
   if (sent.schema.trim() === "") return undefined;
   const { state } = basis;
-  const found = await canonical(sent, basis, "with");
   const versions = state.versions(sent.subject, deleted);
   const previous = state.version(sent.subject, "latest");
   const contract = contractOf(sent, previous, state.configFor(sent.subject), null);
   // Empty rules that were sent differ from rules that were not sent.
   const alike = versions.filter(({ ruleSet }) => (ruleSet === null) === (sent.ruleSet === null));
+  const verbatim = await findVerbatim(sent, alike, basis);
+  if (verbatim !== undefined) return verbatim;
+  const found = await canonical(sent, basis, "with");
   return await findSame(found, alike, basis) ?? find({ ...found.text, ...contract }, versions) ??
     await findNormalized(found.text, alike, basis);
 }
@@ -50,8 +87,10 @@ async function findNormalized(
   for (const one of versions.toReversed()) {
     if (one.schemaType !== text.schemaType) continue;
     // One that was imported may have a text that nobody can read.
-    const stored = await schemas.stored(one, state).catch(() => null);
-    if (stored !== null && find(text, [{ ...one, schema: stored.normalized }]) !== undefined) return one;
+    const stored = schemas.stored(one, state);
+    if (await stored.whyUnusable() !== null) continue;
+    const schema = (await refusing(stored.textIn("normalized"), one))!;
+    if (find(text, [{ ...one, schema }]) !== undefined) return one;
   }
   return undefined;
 }
@@ -71,7 +110,10 @@ export function findRegistered(
 
 /** JSON with 0 in place of 0.0, but not in strings. */
 function withoutPoints(json: string): string {
-  return json.replace(/"(?:[^"\\]|\\.)*"|(-?\d+)\.0(?![\deE])/g, (whole, digits?: string) => digits ?? whole);
+  return json.replace(
+    /"[^"\\]*(?:\\.[^"\\]*)*"|(-?\d+)\.0(?![\deE])/g,
+    (whole, digits?: string) => digits ?? whole,
+  );
 }
 
 /** A schema that is compared with others and not stored. */
@@ -83,8 +125,9 @@ export async function candidateOf(sent: SentSchema, basis: Basis): Promise<Candi
 }
 
 /** Throws for a flaw in a new schema that must have none. */
-export function checkFlaws({ parsed, text }: Canonical, { isStrict }: Basis): void {
-  if (parsed.flaw && (text.normalize || isStrict)) throw unusable(text, parsed.flaw);
+export function checkFlaws({ facts, text }: Canonical, { isStrict, state }: Basis): void {
+  const isChecked = text.normalize || (state.configFor(text.subject)?.validateNewSchemas ?? isStrict);
+  if (facts.flaw && isChecked) throw unusable(text, facts.flaw);
 }
 
 /** The newest version with the same schema, metadata and rules. */
@@ -105,10 +148,11 @@ export async function findSame(
   { schemas, state }: Basis,
 ): Promise<StoredSchema | undefined> {
   const found = find(text, versions);
-  if (found !== undefined || text.references.length > 0 || parsed.isSameInFull === undefined) return found;
+  if (found !== undefined || text.references.length > 0 || text.schemaType !== "AVRO") return found;
   for (const one of versions.toReversed()) {
     if (one.references.length === 0 || one.schemaType !== text.schemaType) continue;
-    if (parsed.isSameInFull(await schemas.stored(one, state))) return one;
+    const stored = schemas.stored(one, state);
+    if (await stored.whyUnusable() === null && await refusing(parsed.isSameInFull(stored), text)) return one;
   }
   return undefined;
 }
@@ -118,7 +162,8 @@ function referenceFields({ name, subject, version }: SchemaReference) {
 }
 
 export interface Canonical {
-  readonly parsed: Schema;
+  readonly parsed: FencedSchema;
+  readonly facts: SchemaFacts;
   /** What was sent, with the text that is stored and the real versions of its references. */
   readonly text: SentSchema;
 }
@@ -136,11 +181,11 @@ export async function canonical(
     const latest = state.version(subjectSeenFrom(context, one.subject), "latest");
     return { ...one, version: latest?.version ?? one.version };
   });
-  const parsed = await schemas.parse({ ...sent, references }, state, deleted);
-  const normalize = sent.normalize || state.configFor(sent.subject)?.normalize === true;
+  if (sent.schema.length > MAX_SCHEMA_LENGTH) throw refusals.tooLarge();
+  const parsed = schemas.of({ ...sent, references }, state, deleted);
+  const facts = await refusing(parsed.facts(), sent);
+  const normalize = isNormalized(sent, basis);
   if (normalize) references.sort((a, b) => a.name < b.name ? -1 : 1);
-  return {
-    parsed,
-    text: { ...sent, normalize, references, schema: normalize ? parsed.normalized : parsed.canonical },
-  };
+  const schema = normalize ? (await refusing(parsed.textIn("normalized"), sent))! : facts.canonical;
+  return { parsed, facts, text: { ...sent, normalize, references, schema } };
 }

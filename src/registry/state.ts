@@ -1,8 +1,15 @@
 /** The state from the records of `_schemas`, in memory: every look-up is one in a map. */
 
 import { addTo } from "../core/lists.ts";
-import { guidOf } from "./guid.ts";
-import type { RegistryConfig, RegistryRecord, SchemaReference, StoredSchema } from "./records.ts";
+import { finish, type PlainSteps } from "../core/steps.ts";
+import { guidsOf } from "./guid.ts";
+import type {
+  RegistryConfig,
+  RegistryRecord,
+  SchemaReference,
+  StoredSchema,
+  UnreadableRecord,
+} from "./records.ts";
 import { contextOf, contextPrefix, DEFAULT_CONTEXT, GLOBAL_CONTEXT, subjectSeenFrom } from "./subjects.ts";
 
 /** Which versions to include: softly deleted ones are left out by default. */
@@ -28,6 +35,7 @@ export class RegistryState {
   readonly #referrers = new Map<string, Set<StoredSchema>>();
   /** By GUID, built at the first request: few clients ask for one, and it takes a while for many schemas. */
   #byGuid: Map<string, Set<StoredSchema>> | null = null;
+  #unindexed: Set<StoredSchema> | null = null;
   readonly #configs = new Map<string | null, RegistryConfig>();
   readonly #modes = new Map<string | null, string>();
 
@@ -36,7 +44,7 @@ export class RegistryState {
     return this.#contexts.size === 0 && this.#configs.size === 0 && this.#modes.size === 0;
   }
 
-  apply(record: RegistryRecord): void {
+  apply(record: RegistryRecord | UnreadableRecord): void {
     switch (record.type) {
       case "SCHEMA":
         this.#remove(record.subject, record.version);
@@ -64,6 +72,11 @@ export class RegistryState {
           context.maxId = Math.max(context.maxId, id);
         }
         return;
+      case "UNREADABLE": {
+        const context = this.#context(contextOf(record.subject));
+        context.maxId = Math.max(context.maxId, record.id ?? 0);
+        return;
+      }
       case "CONTEXT":
         this.#context(record.context).isListed = record.value !== null;
     }
@@ -112,11 +125,23 @@ export class RegistryState {
 
   /** The versions that have a GUID. */
   byGuid(guid: string): StoredSchema[] {
-    if (this.#byGuid === null) {
-      this.#byGuid = new Map();
-      for (const versions of this.#subjects.values()) for (const one of versions) this.#noteGuid(one);
+    finish(this.indexGuids());
+    return [...this.#byGuid!.get(guid) ?? []];
+  }
+
+  /** Whether {@link byGuid} answers at once. */
+  get hasGuids(): boolean {
+    return this.#unindexed?.size === 0;
+  }
+
+  *indexGuids(): PlainSteps<void> {
+    this.#byGuid ??= new Map();
+    this.#unindexed ??= new Set([...this.#subjects.values()].flat());
+    for (const one of this.#unindexed) {
+      this.#noteGuid(one);
+      this.#unindexed.delete(one);
+      yield;
     }
-    return [...this.#byGuid.get(guid) ?? []];
   }
 
   /** The id that a schema has in a context, or had there: data may still name it, and no other schema gets it. */
@@ -209,10 +234,9 @@ export class RegistryState {
 
   #noteGuid(schema: StoredSchema): void {
     if (this.#byGuid === null) return;
-    const guid = guidOf(schema);
-    const same = this.#byGuid.get(guid);
-    if (same === undefined) this.#byGuid.set(guid, new Set([schema]));
-    else same.add(schema);
+    for (const guid of guidsOf(schema)) {
+      this.#byGuid.set(guid, (this.#byGuid.get(guid) ?? new Set()).add(schema));
+    }
   }
 
   #replace(schema: StoredSchema): void {
@@ -245,7 +269,8 @@ export class RegistryState {
     const schema = versions?.find((one) => one.version === version);
     if (versions === undefined || schema === undefined) return;
     versions.splice(versions.indexOf(schema), 1);
-    this.#byGuid?.get(guidOf(schema))?.delete(schema);
+    this.#unindexed?.delete(schema);
+    if (this.#byGuid !== null) { for (const guid of guidsOf(schema)) this.#byGuid.get(guid)?.delete(schema); }
     if (versions.length === 0) this.#subjects.delete(subject);
     const name = contextOf(subject);
     const { byId } = this.#context(name);

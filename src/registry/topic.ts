@@ -7,6 +7,7 @@
  * still has the id. So the writes of all nodes happen one after the other, without a leader.
  */
 
+import type { Logger } from "../core/logger.ts";
 import type { Loop } from "../core/runner.ts";
 import { SharedRuns } from "../core/shared_runs.ts";
 import { createMissingTopics } from "../client/admin/topics.ts";
@@ -29,6 +30,7 @@ const CHECK_INTERVAL_MS = 2;
 
 export interface TopicParts {
   readonly loop: Loop;
+  readonly logger?: Pick<Logger, "warn">;
   /** For reading: no long poll may delay it. */
   readonly reading: () => Cluster;
   /** For the coordinator, the controller and writing. */
@@ -61,6 +63,13 @@ export class SchemasTopic {
       apply: (fetched) =>
         fetched.forEachInSlices(({ offset, timestamp, key, value }) => {
           const record = decodeRecord(key, value, Number(timestamp));
+          if (record?.type === "UNREADABLE") {
+            parts.logger?.warn("a schema in _schemas is invalid and is not served", {
+              offset,
+              subject: record.subject,
+              id: record.id,
+            });
+          }
           if (record !== null) this.#coming.apply(record);
           if (offset === this.#written?.offset) this.#written.isRead = true;
           return true;

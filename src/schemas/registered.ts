@@ -1,17 +1,46 @@
-/** The part of the schema registry that the broker uses to validate the records of producers. */
+/** The part of the schema registry that the broker uses: it validates records, and answers Sluice's commands. */
 
-import type { Schema } from "./schema.ts";
+import type { SchemaSource } from "./schema.ts";
 import type { SchemaName } from "./wire_format.ts";
 
 export interface RegisteredSchema {
   /** Whether it is a version of this subject that was not deleted. */
   isOf(subject: string): boolean;
-  parsed(): Promise<Schema>;
 }
 
+/** The name of the record or message in some data, or what is wrong with them. */
+export type Inspection =
+  | { readonly recordName: string }
+  | { readonly problem: string; readonly isAtLimit: boolean };
+
+/** Asks for the schema that records name, or else registers a text, or else asks for the newest version. */
+export interface SchemaQuestion {
+  readonly subject: string;
+  readonly name: SchemaName | null;
+  readonly text: { readonly type: string; readonly text: string } | null;
+}
+
+/** The permissions of a client, by the topic of a subject. */
+export interface SubjectRights {
+  maySee(topic: string): boolean;
+  mayChange(topic: string): boolean;
+}
+
+export type SchemaAnswer =
+  | { readonly id: number; readonly subjects: readonly string[]; readonly source: SchemaSource }
+  | { readonly code: number; readonly message: string };
+
 export interface RegisteredSchemas {
-  /** A schema by its id or GUID, from memory; null when it is not registered. */
+  /** A schema by its id or GUID, from memory; null when it is not known. */
   find(name: SchemaName): RegisteredSchema | null;
   /** Resolves when everything is known that was registered before the call. Rejects when that cannot be read. */
   refresh(): Promise<void>;
+  /** Resolves when {@link find} knows GUIDs. */
+  indexGuids(): Promise<void>;
+  /** Looks at data with schemas of {@link find}, in their order, a few at a time. */
+  inspect(
+    items: readonly { readonly schema: RegisteredSchema; readonly data: Uint8Array }[],
+    options: { readonly topic: string; readonly checksData: boolean },
+  ): AsyncIterable<readonly Inspection[]>;
+  answer(question: SchemaQuestion, rights: SubjectRights): Promise<SchemaAnswer>;
 }

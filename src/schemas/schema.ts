@@ -1,10 +1,13 @@
 /** The interface of schemas of all types, for the registry, the tools and the broker. */
 
-import type { PlainSteps } from "../core/steps.ts";
+import type { JsonOutput } from "./json_output.ts";
 import type { EditTags } from "./tags.ts";
 
 export const SCHEMA_TYPES = ["AVRO", "JSON", "PROTOBUF"] as const;
 export type SchemaType = (typeof SCHEMA_TYPES)[number];
+
+/** The largest JSON of one key or value. A few bytes can stand for any number of values. */
+export const MAX_JSON_BYTES = 64 * 1024 * 1024;
 
 /** An invalid schema, or data that do not match it. The message says what is wrong and what was expected. */
 export class SchemaError extends Error {
@@ -24,6 +27,14 @@ export interface Incompatibility {
   readonly description: string;
   /** The subject of the rule for some types, such as the field or the missing symbols. */
   readonly info?: string;
+}
+
+/** A schema with all that is needed to parse it. */
+export interface SchemaSource {
+  readonly type: SchemaType;
+  readonly text: string;
+  /** The texts of all schemas that it needs, by name, each before those that use it. */
+  readonly references: readonly (readonly [name: string, text: string])[];
 }
 
 /** A schema that was parsed and found sound. */
@@ -58,6 +69,8 @@ export interface Schema {
   incompatibilitiesWith(writer: Schema): readonly Incompatibility[];
   /** Decodes a record's data, which follow the schema id, to JSON text. Throws {@link SchemaError}. */
   decode(data: Uint8Array): string;
+  /** The same for `JsonOutput.append`, as far as the data can be shown. */
+  writeJson(data: Uint8Array, output: JsonOutput): void;
   /** The data of a record, without the schema id in front. Throws {@link SchemaError}. */
   encode(json: string): Uint8Array;
   /**
@@ -71,8 +84,4 @@ export interface Schema {
  * Parses a schema. `references` has the texts of all schemas that it needs, directly or not, by the name of the
  * reference, each before those that use it. Throws {@link SchemaError}.
  */
-export interface ParseSchema {
-  (text: string, references: ReadonlyMap<string, string>): Schema;
-  /** The same for types whose schemas may take long to parse. */
-  inSteps?(text: string, references: ReadonlyMap<string, string>): PlainSteps<Schema>;
-}
+export type ParseSchema = (text: string, references: ReadonlyMap<string, string>) => Schema;

@@ -18,6 +18,7 @@ export interface SchemaData {
   readonly schema: SchemaName;
   /** The bytes for `Schema.decode`. */
   readonly data: Uint8Array;
+  readonly isInHeader: boolean;
 }
 
 type Headers = readonly { readonly key: string; readonly value: Uint8Array | null }[];
@@ -32,7 +33,7 @@ const GUID_BYTES = 17;
 export const SCHEMA_HEADERS = { key: "__key_schema_id", value: "__value_schema_id" } as const;
 
 /**
- * Parses a record's key or value, with its headers; null when they contain no schema id. Any bytes that begin with 0
+ * Parses a record's key or value, with its headers; null when they contain no schema id. Any bytes that begin with 0 or 1
  * may look like one.
  */
 export function schemaDataOf(
@@ -41,20 +42,25 @@ export function schemaDataOf(
   headers: Headers,
 ): SchemaData | null {
   if (bytes === null) return null;
-  for (const { key, value } of headers) {
-    if (key !== SCHEMA_HEADERS[part] || value === null) continue;
-    if (value[0] === ID && value.length >= ID_BYTES) {
-      return { schema: idIn(value), data: joined(value.subarray(ID_BYTES), bytes) };
-    }
-    if (value[0] === GUID && value.length >= GUID_BYTES) {
-      return {
-        schema: javaUuid(value.subarray(1, GUID_BYTES)),
-        data: joined(value.subarray(GUID_BYTES), bytes),
-      };
-    }
+  // The last header counts, as in Confluent's clients: a copy may keep that of the original.
+  for (let at = headers.length - 1; at >= 0; at--) {
+    const { key, value } = headers[at]!;
+    const named = key === SCHEMA_HEADERS[part] && value !== null ? withName(value) : null;
+    if (named !== null) return { schema: named.schema, data: joined(named.data, bytes), isInHeader: true };
   }
-  if (bytes[0] !== ID || bytes.length < ID_BYTES) return null;
-  return { schema: idIn(bytes), data: bytes.subarray(ID_BYTES) };
+  return withName(bytes);
+}
+
+function withName(bytes: Uint8Array): SchemaData | null {
+  if (bytes[0] === ID && bytes.length >= ID_BYTES) {
+    return { schema: idIn(bytes), data: bytes.subarray(ID_BYTES), isInHeader: false };
+  }
+  if (bytes[0] !== GUID || bytes.length < GUID_BYTES) return null;
+  return {
+    schema: javaUuid(bytes.subarray(1, GUID_BYTES)),
+    data: bytes.subarray(GUID_BYTES),
+    isInHeader: false,
+  };
 }
 
 /** Encodes the JSON text of a key or value. Throws {@link SchemaError} when it does not match the schema. */
@@ -65,12 +71,19 @@ export type Encode = (json: string) => Uint8Array;
  * Throws {@link SchemaError} when there is no such message.
  */
 export function encoderOf(id: number, schema: Schema, message?: string): Encode {
-  if (message !== undefined && schema.encoderOf === undefined) {
-    throw new SchemaError(`only Protobuf has messages to choose from; the schema is ${schema.type}`);
-  }
-  const encode = message === undefined ? (json: string) => schema.encode(json) : schema.encoderOf!(message);
-  const prefix = Uint8Array.of(ID, id >>> 24, id >>> 16, id >>> 8, id);
-  return (json) => concatenate([prefix, encode(json)]);
+  const encode = dataEncoderOf(schema, message);
+  return (json) => withId(id, encode(json));
+}
+
+/** The same without the id. */
+export function dataEncoderOf(schema: Schema, message?: string): Encode {
+  if (message === undefined) return (json) => schema.encode(json);
+  if (schema.encoderOf !== undefined) return schema.encoderOf(message);
+  throw new SchemaError(`only Protobuf has messages to choose from; the schema is ${schema.type}`);
+}
+
+export function withId(id: number, data: Uint8Array): Uint8Array {
+  return concatenate([Uint8Array.of(ID, id >>> 24, id >>> 16, id >>> 8, id), data]);
 }
 
 function idIn(bytes: Uint8Array): number {

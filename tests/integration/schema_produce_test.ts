@@ -182,7 +182,7 @@ Deno.test("cli produce, consume: a registry has a login of its own, in the clien
   }
 });
 
-Deno.test("cli produce, consume: whoever may not read the topic of the schemas asks the registry", async () => {
+Deno.test("cli produce, consume: the rights on a topic are enough for its schemas, and for no others", async () => {
   const port = freePort();
   await using node = await startRestNode({
     "http.listen": `127.0.0.1:${port}`,
@@ -204,16 +204,19 @@ Deno.test("cli produce, consume: whoever may not read the topic of the schemas a
   await done("admin", "schema register t-value - --type avro", avro);
   await done("admin", "produce t --schema t-value", `{"id":1}`);
   for (const operation of ["read", "write"]) await done("admin", `acl add user ${operation} topic:t`);
-  const hint = /may not see where the schema registry .* is.*"--registry URL" or SLUICE_REGISTRY names one/s;
-  assert.match((await run("user", "produce t --schema t-value", `{"id":2}`)).stderr, hint);
-  const bytes = await run("user", "consume t --exit");
-  assert.deepEqual([bytes.code, bytes.stdout], [0, "\0\0\0\0\x01\x02\n"]);
-  assert.match(bytes.stderr, hint);
-  const registry = `--registry http://127.0.0.1:${port}`;
-  assert.equal(await done("user", `consume t --exit ${registry}`), `{"id":1}\n`);
-  await done("admin", "acl add user describe-configs cluster");
   await done("user", "produce t --schema t-value", `{"id":2}`);
-  assert.equal(await done("user", "consume t --exit"), `{"id":1}\n{"id":2}\n`);
+  for (const registry of ["", ` --registry http://127.0.0.1:${port}`]) {
+    assert.equal(await done("user", `consume t --exit${registry}`), `{"id":1}\n{"id":2}\n`);
+  }
+  await done("admin", "schema register secret-value - --type avro", `"string"`);
+  assert.match(
+    (await run("user", "produce t --schema secret-value", `"a"`)).stderr,
+    /needs DESCRIBE on the topic "secret"/,
+  );
+  await done("admin", "produce t --schema secret-value", `"a"`);
+  const hidden = await run("user", "consume t --from -1 --exit");
+  assert.equal(hidden.stdout, "\0\0\0\0\x02\x02a\n");
+  assert.match(hidden.stderr, /schema 2: .* may not see it/);
   // The password is read once, and what follows are records.
   await done("user", "produce t --schema t-value --password-file -", `u\n{"id":3}\n`);
   assert.equal(await done("user", "consume t --from -1 --exit"), `{"id":3}\n`);

@@ -57,7 +57,10 @@ Deno.test("cli consume: records with a schema are printed as JSON, all others as
   const consume = async (...words: string[]) => {
     const { code, stdout, stderr } = await runCommand(["consume", "t", "--exit", ...words], { env });
     assert.equal(code, 0, stderr);
-    assert.match(stderr, /^(records are shown as bytes, without schema 99: [^\n]*no such schema\n)?$/);
+    assert.match(
+      stderr,
+      /^(t-0 offset 4: the value is shown as bytes: schema 99: .*\nt-0 offset 5: .* schema 1: id: .*\n)?$/,
+    );
     return stdout;
   };
   const decoded = `plain\n{"id":1}\n{"id":2}\n{"id":3}\n\0\0\0\0cx\n\0\0\0\0\x01\n`;

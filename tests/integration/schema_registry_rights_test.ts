@@ -81,3 +81,49 @@ Deno.test("schema registry: rights on topics are rights on their schemas", async
   assert.equal((await admin!("PUT", "/config", level)).status, 200);
   assert.equal((await node.rest.ask("GET", "/subjects")).status, 401);
 });
+
+Deno.test("schema registry: a reference needs the right to read, and lists leave out what is hidden", async () => {
+  await using node = await startRestNode({
+    "authorizer.class.name": "org.apache.kafka.metadata.authorizer.StandardAuthorizer",
+    "super.users": "User:admin;User:ANONYMOUS",
+    "cluster.first.users": "admin:a\napp:p",
+    "http.login": true,
+  });
+  const as = (user: string) => (method: string, path: string, body?: unknown) =>
+    node.rest.ask(method, path, { headers: basic(user), ...(body === undefined ? {} : { body }) });
+  const [admin, app] = [as("admin:a"), as("app:p")];
+  const bootstrap = ["--bootstrap", bootstrapOf(node.address)];
+  assert.equal((await runCommand(["acl", "add", "app", "write", "topic:mine", ...bootstrap])).code, 0);
+  const pay = { schema: '{"type":"record","name":"Pay","fields":[]}' };
+  const listOf = (subject: string) => ({
+    schema: '{"type":"array","items":"Pay"}',
+    references: [{ name: "Pay", subject, version: 1 }],
+  });
+  await becomes(async () => (await app("POST", "/subjects/mine-key/versions", pay)).status, 200);
+  for (const subject of ["salaries-value", ":.hr:salaries-value"]) {
+    await admin("POST", `/subjects/${subject}/versions`, pay);
+  }
+  for (
+    const path of [
+      "/subjects/mine-value/versions",
+      "/subjects/mine-key",
+      "/compatibility/subjects/mine-key/versions?verbose=true",
+    ]
+  ) {
+    for (const subject of ["salaries-value", "missing-value"]) {
+      assert.equal(
+        (await app("POST", path, listOf(subject))).body.error_code,
+        40301,
+        `${path} with ${subject}`,
+      );
+    }
+  }
+  assert.equal((await admin("POST", "/subjects/secret-value/versions", listOf("mine-key"))).status, 200);
+  const referrers = "/subjects/mine-key/versions/1/referencedby";
+  assert.deepEqual([(await admin("GET", referrers)).body, (await app("GET", referrers)).body], [[2], []]);
+  assert.deepEqual([(await admin("GET", "/contexts")).body, (await app("GET", "/contexts")).body], [[
+    ".",
+    ".hr",
+  ], ["."]]);
+  assert.equal((await app("POST", "/subjects/mine-value/versions", listOf("mine-key"))).status, 200);
+});

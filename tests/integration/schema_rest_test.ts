@@ -50,7 +50,7 @@ Deno.test("rest: a record with a schema is shown decoded beside its bytes", asyn
   }
 });
 
-Deno.test("rest: what has no schema is answered as ever, byte for byte", async () => {
+Deno.test("rest: what has no schema is answered as bytes, with the reason where it seems to name one", async () => {
   await using node = await startRestNode();
   const { rest } = node;
   await register(node, "t-value", "AVRO");
@@ -66,8 +66,10 @@ Deno.test("rest: what has no schema is answered as ever, byte for byte", async (
     await (await rest.request("GET", "/topics/t/partitions/0/consume")).text(),
     `{"topic":"t","partition":0,"records":[` +
       `${place(0)}"key":"k","value":"{\\"a\\":1.0}","headers":[{"key":"h","value":"x"}]},` +
-      `${place(1)}"key":null,"value":"\\u0000\\u0000\\u0000\\u0000\\t\\u0001","headers":[]},` +
-      `${place(2)}"key":null,"valueBase64":"AAAAAAH/","headers":[]}],` +
+      `${place(1)}"key":null,"value":"\\u0000\\u0000\\u0000\\u0000\\t\\u0001","headers":[],` +
+      `"valueProblem":"schema 9: the registry has no such schema, or this user may not see it"},` +
+      `${place(2)}"key":null,"valueBase64":"AAAAAAH/","headers":[],` +
+      `"valueProblem":"schema 1: id: read 1 bytes at 1: only 0 remain"}],` +
       `"nextOffset":3,"startOffset":0,"endOffset":3}\n`,
   );
 });

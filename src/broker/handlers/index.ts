@@ -41,6 +41,7 @@ import { consumerGroupHeartbeatHandler } from "./68_consumer_group_heartbeat.ts"
 import { consumerGroupDescribeHandler } from "./69_consumer_group_describe.ts";
 import { listConfigResourcesHandler } from "./74_list_config_resources.ts";
 import { describeTopicPartitionsHandler } from "./75_describe_topic_partitions.ts";
+import { findSchemaHandler } from "./1000_find_schema.ts";
 import { forwardedHandlers } from "./forwarded.ts";
 import { AuditLog } from "../../server/audit_log.ts";
 
@@ -87,6 +88,7 @@ export function brokerHandlers(broker: BrokerContext): Handler[] {
     consumerGroupDescribeHandler(broker),
     listConfigResourcesHandler(broker),
     describeTopicPartitionsHandler(broker),
+    findSchemaHandler(broker, audit),
     ...forwardedHandlers(broker),
   ];
 }

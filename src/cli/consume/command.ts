@@ -59,9 +59,16 @@ const flags = {
     "--no-decode",
     message`Print the bytes of keys and values that were written with a schema. Otherwise they are printed as JSON, except by --format raw.`,
   ),
+  keyAs: optional(option("--key-as", string({ metavar: "TYPE" }), {
+    description:
+      message`Read keys as long, int, short, double, uuid, hex or string, as Java's serializers write them, or with the schema of a file: .avsc, .proto or .json.`,
+  })),
+  valueAs: optional(option("--value-as", string({ metavar: "TYPE" }), {
+    description: message`The same for values.`,
+  })),
   registry: optional(option("--registry", valueOf("URL", parseUrl), {
     description:
-      message`The schema registry that knows the records. Otherwise that of SLUICE_REGISTRY, or the topic _schemas.`,
+      message`The schema registry that knows the records. Otherwise that of SLUICE_REGISTRY, or that of the cluster.`,
   })),
 };
 
@@ -80,6 +87,7 @@ export const consumeCommand = defineCommand({
     ["sluice consume '^orders-.*'", "All topics whose names match a pattern, also those that come later"],
     ["sluice consume orders --from -10 --exit", "The last ten records of each partition"],
     ["sluice consume orders --format '%p:%o %k=%v' -n 1", "One record with its place and key"],
+    ["sluice consume counts --key-as string --value-as long", "Records without a schema"],
     ["sluice consume orders payments --format json | jq .value", "Two topics as JSON"],
     ["sluice consume orders --group billing", "Go on where the group stands, and share with its others"],
   ],

@@ -2,11 +2,12 @@
 
 import { toBase64 } from "../../core/base64.ts";
 import { type ByteWriter, encodeUtf8, textOf } from "../../core/bytes.ts";
-import { parseExact, printExact } from "../../core/exact_json.ts";
+import { printExact } from "../../core/exact_json.ts";
 import { UsageError } from "../../core/errors.ts";
 import { toHex } from "../../core/hex.ts";
 import type { Long } from "../../core/long.ts";
-import type { ReadableRecord } from "../../registry/readable_records.ts";
+import { visible } from "../../core/visible.ts";
+import { decodedFields, type ReadableRecord } from "../../registry/readable_records.ts";
 import { parseEscapes } from "../escapes.ts";
 
 /** A record and where it came from. */
@@ -99,10 +100,8 @@ function encodedBytes(name: string, encoding: string, nullMarker: Uint8Array): R
   };
 }
 
-const shownKey = ({ key, decodedKey }: ReadableRecord) =>
-  decodedKey === undefined ? key : encodeUtf8(decodedKey.json);
-const shownValue = ({ value, decodedValue }: ReadableRecord) =>
-  decodedValue === undefined ? value : encodeUtf8(decodedValue.json);
+const shownKey = ({ key, decodedKey }: ReadableRecord) => decodedKey?.json ?? key;
+const shownValue = ({ value, decodedValue }: ReadableRecord) => decodedValue?.json ?? value;
 
 function placeholders(nullMarker: Uint8Array): Readonly<Record<string, RecordPrinter>> {
   const text = (of: (record: ReadableRecord, place: Place) => string | Long): RecordPrinter => {
@@ -141,11 +140,11 @@ function printJson(output: ByteWriter, record: ReadableRecord, { topic, partitio
     timestamp,
     ...jsonBytes("key", record.key),
     ...jsonBytes("value", record.value),
-    ...(decodedKey === undefined ? {} : { decodedKey: parseExact(decodedKey.json) }),
-    ...(decodedValue === undefined ? {} : { decodedValue: parseExact(decodedValue.json) }),
+    ...decodedFields("key", decodedKey),
+    ...decodedFields("value", decodedValue),
     headers,
   };
-  output.writeRaw(encodeUtf8(printExact(fields) + "\n"));
+  output.writeRaw(encodeUtf8(visible(printExact(fields)) + "\n"));
 }
 
 /** Text when the bytes are UTF-8, otherwise base64 in another field. */

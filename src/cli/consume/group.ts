@@ -111,14 +111,17 @@ class GroupReader {
       ? lookAgain(this.#cluster, () => this.#followPatterns())
       : () => {};
     try {
+      await this.#output.open();
       while (!this.#isDone) {
         const fetched = await interrupts.orAsked(this.#consumer.next());
         if (fetched === undefined) return ExitCode.INTERRUPTED;
         if (fetched === null) break;
         const upTo = await interrupts.orAsked(this.#take(fetched));
-        if (upTo === undefined) return ExitCode.INTERRUPTED;
+        // Decoding may take long. What was printed until now counts, and nothing more is.
+        if (upTo === undefined) this.#output.close();
         await this.#output.flush();
-        this.#consumer.processed(fetched, upTo);
+        this.#consumer.processed(fetched, upTo ?? this.#output.printedUpTo);
+        if (upTo === undefined) return ExitCode.INTERRUPTED;
       }
       return ExitCode.DONE;
     } finally {

@@ -5,16 +5,26 @@ import type { FetchedRecords } from "../../client/consumer/fetched.ts";
 import { keyOf } from "../../client/group/topic_partitions.ts";
 import type { TopicPartition } from "../../client/leaders.ts";
 import { ByteWriter } from "../../core/bytes.ts";
-import { type ReadableRecord, ReadableRecords } from "../../registry/readable_records.ts";
+import { UsageError } from "../../core/errors.ts";
+import { PLAIN_TYPES } from "../../registry/plain_types.ts";
+import {
+  type Decoded,
+  type ReadableRecord,
+  ReadableRecords,
+  type ReadAs,
+} from "../../registry/readable_records.ts";
+import { MAX_JSON_BYTES } from "../../schemas/schema.ts";
+import type { RecordPart } from "../../schemas/wire_format.ts";
 import { type CliContext, sayLine } from "../context.ts";
 import { openSchemasLater } from "../schema/later_sources.ts";
-import type { SchemaSource } from "../schema/sources.ts";
 import type { ConsumeOptions } from "./command.ts";
 import type { RecordPrinter } from "./format.ts";
 
 const OUTPUT_BYTES = 256 * 1024;
 /** How long records wait for their schemas, in milliseconds. */
 const SCHEMA_TIMEOUT_MS = 10_000;
+/** How many different problems of records are told. */
+const MAX_TOLD = 20;
 
 /** Says that the records which were to be printed next are gone. */
 export function tellReset(
@@ -27,29 +37,59 @@ export function tellReset(
 }
 
 export class RecordOutput {
+  /** How far the last {@link take} has come. */
+  printedUpTo = 0;
   readonly #print: RecordPrinter;
+  readonly #options: ConsumeOptions;
   readonly #context: CliContext;
-  readonly #schemas: SchemaSource;
+  readonly #schemas: ReturnType<typeof openSchemasLater>;
   /** Null when only bytes are printed. */
   readonly #readable: ReadableRecords | null;
+  #readAs: Partial<Record<RecordPart, ReadAs | undefined>> = {};
   readonly #waiting = new ByteWriter(OUTPUT_BYTES);
+  readonly #told = new Set<string>();
   /** How many records may still be printed. */
   #left: number;
+  #isClosed = false;
 
   constructor(cluster: Cluster, print: RecordPrinter, options: ConsumeOptions, context: CliContext) {
     const { clock, timers } = context.platform;
-    const schemas = openSchemasLater(cluster, options, context);
     this.#print = print;
+    this.#options = options;
     this.#context = context;
-    this.#schemas = schemas;
+    this.#schemas = openSchemasLater(cluster, options, context);
     this.#left = options.count ?? Infinity;
     this.#readable = options.undecoded || options.format === "raw" ? null : new ReadableRecords({
       clock,
       timers,
       timeoutMs: SCHEMA_TIMEOUT_MS,
-      find: schemas.find,
-      onProblem: (reason) => void sayLine(context, reason.replaceAll("\n", "; ")).catch(() => {}),
+      maxJsonBytes: MAX_JSON_BYTES,
+      find: this.#schemas.find,
     });
+  }
+
+  /** Reads the schema files of --key-as and --value-as. */
+  async open(): Promise<void> {
+    this.#readAs = { key: await this.#chosen("key"), value: await this.#chosen("value") };
+  }
+
+  async #chosen(part: RecordPart): Promise<ReadAs | undefined> {
+    const text = this.#options[`${part}As`];
+    if (text === undefined) return undefined;
+    if (this.#readable === null) {
+      throw new UsageError(`--${part}-as has no effect with --no-decode or --format raw`);
+    }
+    const type = PLAIN_TYPES.find((one) => one === text.toLowerCase());
+    if (type !== undefined) return type;
+    if (!this.#context.platform.disk.exists(text)) {
+      throw new UsageError(
+        `--${part}-as: "${text}" is neither a type nor a file; wanted ${
+          PLAIN_TYPES.join(", ")
+        } or a schema file`,
+      );
+    }
+    const { schemaOfFile } = await import("../schema/file_schema.ts");
+    return (await schemaOfFile(text, this.#schemas.fence, this.#context)).schema;
   }
 
   /** Whether --count records were printed. */
@@ -60,27 +100,61 @@ export class RecordOutput {
   /** Prints records up to the first that is not wanted; resolves with the offset up to which they were printed. */
   async take(fetched: FetchedRecords, isWanted: (record: ReadableRecord) => boolean): Promise<number> {
     let upTo = fetched.nextOffset;
+    this.printedUpTo = fetched.fromOffset;
     const visit = (record: ReadableRecord) => {
-      if (this.isFull || !isWanted(record)) {
+      if (this.isFull || this.#isClosed || !isWanted(record)) {
         upTo = record.offset;
         return false;
       }
       this.#left--;
+      this.printedUpTo = record.offset + 1;
       this.#print(this.#waiting, record, fetched);
+      if (record.decodedKey?.problem) {
+        this.#tell(record.decodedKey, "key", { ...fetched, offset: record.offset });
+      }
+      if (record.decodedValue?.problem) {
+        this.#tell(record.decodedValue, "value", { ...fetched, offset: record.offset });
+      }
       return true;
     };
     if (this.#readable === null) fetched.forEach(visit);
-    else await this.#readable.forEach(fetched, visit);
+    else {await this.#readable.forEach(fetched, visit, {
+        readAs: this.#readAs,
+        onProgress: () => this.flush(),
+      });}
     return upTo;
+  }
+
+  /** Each kind of problem is told once: messages that differ only in their values are of one kind. */
+  #tell(
+    { json, schema, problem }: Decoded,
+    part: RecordPart,
+    place: TopicPartition & { readonly offset: number },
+  ): void {
+    const kind = `${place.topic} ${part} ${schema?.id} ${
+      problem!.replace(/ is .*, but |[\da-f-]{36}|\d+/gs, "")
+    }`;
+    if (this.#told.size > MAX_TOLD || this.#told.has(kind)) return;
+    const hint = schema === null && json === null ? `; --${part}-as names a type` : "";
+    const line = this.#told.add(kind).size > MAX_TOLD
+      ? "further problems of records are not told; --format json has them all"
+      : `${keyOf(place)} offset ${place.offset}: the ${part} ${
+        json === null ? "is shown as bytes" : "is odd"
+      }: ${problem!.replaceAll("\n", "; ")}${hint}`;
+    sayLine(this.#context, line).catch(() => {});
   }
 
   async flush(): Promise<void> {
     if (this.#waiting.position === 0) return;
-    await this.#context.process.stdout.write(this.#waiting.written);
+    // An interrupted `take` may still print.
+    const bytes = this.#waiting.toBytes();
     this.#waiting.reset();
+    await this.#context.process.stdout.write(bytes);
   }
 
+  /** A running {@link take} ends soon. */
   close(): void {
+    this.#isClosed = true;
     this.#schemas.close();
   }
 }

@@ -132,6 +132,7 @@ class Reader {
       : lookAgain(this.#cluster, () => this.#beginLaterOnes());
     const timer = this.#endInTime();
     try {
+      await this.#output.open();
       this.#begin(points);
       while (!this.#isDone) {
         const fetched = await interrupts.orAsked(this.#fetcher.next());

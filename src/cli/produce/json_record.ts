@@ -9,14 +9,35 @@ import type { Long } from "../../core/long.ts";
 import { parseMoment } from "../../core/moment.ts";
 import { notJson } from "../../core/text_file.ts";
 import { NO_TIMESTAMP } from "../../records/batch.ts";
-import { type Encode, type RecordPart, SCHEMA_HEADERS } from "../../schemas/wire_format.ts";
-import type { Encoders } from "./records.ts";
+import { type RecordPart, SCHEMA_HEADERS } from "../../schemas/wire_format.ts";
 
 type Headers = NonNullable<ProducerRecord["headers"]>;
 
+/** A key or value that a schema still has to encode. */
+export class JsonPart {
+  readonly json: string;
+  /** The JSON to try when the first does not fit. */
+  readonly otherwise: string | null;
+
+  constructor(json: string, otherwise: string | null = null) {
+    this.json = json;
+    this.otherwise = otherwise;
+  }
+}
+
+/** A record whose key and value may still be JSON. */
+export type Draft =
+  & Omit<ProducerRecord, RecordPart>
+  & Readonly<Record<RecordPart, Uint8Array | JsonPart | null>>;
+
+/** Whether keys and values are written with a schema. */
+export type WithSchemas = Readonly<Record<RecordPart, boolean>>;
+
+export const NO_SCHEMAS: WithSchemas = { key: false, value: false };
+
 /** Fields of a printed record beyond its data. Some are only used with a schema. */
 const ignored: ReadonlySet<string> = new Set(
-  ["topic", "offset", "decodedKey", "decodedValue", "keySchema", "valueSchema"],
+  ["topic", "offset", "decodedKey", "decodedValue", "keySchema", "valueSchema", "keyProblem", "valueProblem"],
 );
 const known: ReadonlySet<string> = new Set([
   ...["key", "keyBase64", "value", "valueBase64", "headers", "partition", "timestamp"],
@@ -26,8 +47,8 @@ const known: ReadonlySet<string> = new Set([
 /** Parses a record from JSON. Throws {@link UsageError} with the reason. */
 export function jsonRecord(
   text: string,
-  encoders?: Encoders,
-): ProducerRecord & { readonly headers: Headers } {
+  schemas = NO_SCHEMAS,
+): Draft & { readonly headers: Headers } {
   // Pretty-printed JSON, or a list of records over many lines.
   if (/^\s*[[{]\s*$/.test(text)) {
     throw new UsageError(
@@ -51,9 +72,9 @@ export function jsonRecord(
   const partition = wholeNumber(fields, "partition");
   const timestamp = timestampOf(fields["timestamp"]);
   return {
-    key: encodedOf(fields, "key", encoders?.key ?? null),
-    value: encodedOf(fields, "value", encoders?.value ?? null),
-    headers: headersOf(fields["headers"]).filter(({ key }) => !isOutdated(key, encoders)),
+    key: schemas.key ? jsonPartOf(fields, "key") : bytesOf(fields, "key"),
+    value: schemas.value ? jsonPartOf(fields, "value") : bytesOf(fields, "value"),
+    headers: headersOf(fields["headers"]).filter(({ key }) => !isOutdated(key, schemas)),
     ...(partition === undefined ? {} : { partition }),
     ...(timestamp === undefined ? {} : { timestamp }),
   };
@@ -64,33 +85,20 @@ function wanted(): string {
 }
 
 /** Whether a header names the schema that a key or value had before. */
-function isOutdated(header: string, encoders: Encoders | undefined): boolean {
-  return encoders !== undefined &&
-    ((encoders.key !== null && header === SCHEMA_HEADERS.key) ||
-      (encoders.value !== null && header === SCHEMA_HEADERS.value));
+function isOutdated(header: string, schemas: WithSchemas): boolean {
+  return (schemas.key && header === SCHEMA_HEADERS.key) || (schemas.value && header === SCHEMA_HEADERS.value);
 }
 
-/** The bytes that a schema makes of a key or value, where there is one. */
-function encodedOf(
-  fields: Readonly<Record<string, unknown>>,
-  name: RecordPart,
-  encode: Encode | null,
-): Uint8Array | null {
-  if (encode === null) return bytesOf(fields, name);
+function jsonPartOf(fields: Readonly<Record<string, unknown>>, name: RecordPart): JsonPart | null {
   const decoded = fields[name === "key" ? "decodedKey" : "decodedValue"];
-  if (decoded !== undefined) return encode(printExact(decoded));
+  if (decoded !== undefined) return new JsonPart(printExact(decoded));
   if (fields[`${name}Base64`] !== undefined) {
     throw new UsageError(`"${name}Base64": wanted "${name}" as JSON for its schema`);
   }
   const value = fields[name] ?? null;
   if (value === null) return null;
-  try {
-    return encode(printExact(value));
-  } catch (error) {
-    // Without a schema, JSON values become their text, as consume prints them.
-    if (typeof value !== "string" || !/^\s*[[{]/.test(value)) throw error;
-    return encode(value);
-  }
+  // Without a schema, JSON values become their text, as consume prints them.
+  return new JsonPart(printExact(value), typeof value === "string" && /^\s*[[{]/.test(value) ? value : null);
 }
 
 /** Text as UTF-8; anything else that JSON has, as JSON. */

@@ -4,8 +4,7 @@ import type { ProducerRecord } from "../../client/producer/options.ts";
 import { encodeUtf8, textOf } from "../../core/bytes.ts";
 import { UsageError } from "../../core/errors.ts";
 import { indexOfBytes, isSameList } from "../../core/lists.ts";
-import type { Encode, RecordPart } from "../../schemas/wire_format.ts";
-import { jsonRecord } from "./json_record.ts";
+import { type Draft, JsonPart, jsonRecord, NO_SCHEMAS } from "./json_record.ts";
 
 /** The common fields of all records, and the format of the lines. */
 export interface LineFormat {
@@ -17,11 +16,6 @@ export interface LineFormat {
   readonly partition?: number | undefined;
 }
 
-/** What writes with schemas; null where bytes are sent as they come. They throw {@link UsageError}. */
-export type Encoders = Readonly<Record<RecordPart, Encode | null>>;
-
-const NO_ENCODERS: Encoders = { key: null, value: null };
-
 const TAB = 9;
 const SPACE = 32;
 
@@ -31,9 +25,9 @@ type Headers = NonNullable<ProducerRecord["headers"]>;
  * Makes a record of a line, null where nothing is in it; throws {@link UsageError} when it cannot be one. Its bytes may
  * be views of the line.
  */
-export type RecordMaker = (line: Uint8Array) => ProducerRecord | null;
+export type RecordMaker = (line: Uint8Array) => Draft | null;
 
-export function recordMaker(format: LineFormat, encoders: Encoders = NO_ENCODERS): RecordMaker {
+export function recordMaker(format: LineFormat, schemas = NO_SCHEMAS): RecordMaker {
   const headers: Headers = format.headers.map(([key, value]) => ({ key, value: encodeUtf8(value) }));
   const { partition } = format;
   const common = {
@@ -41,20 +35,20 @@ export function recordMaker(format: LineFormat, encoders: Encoders = NO_ENCODERS
     ...(partition === undefined ? {} : { partition }),
   };
   const orNull = nullFor(format.nullMarker);
-  const keyOf = bytesMaker(orNull, encoders.key);
-  const valueOf = bytesMaker(orNull, encoders.value);
+  const keyOf = bytesMaker(orNull, schemas.key);
+  const valueOf = bytesMaker(orNull, schemas.value);
   if (format.format === "json") {
     return (line) => {
       const text = textOf(line);
       if (text === null) throw new UsageError("it is not UTF-8; wanted JSON, which always is");
       if (text.trim() === "") return null;
-      const record = jsonRecord(text, encoders);
+      const record = jsonRecord(text, schemas);
       return { ...common, ...record, headers: [...headers, ...record.headers] };
     };
   }
   if (format.tombstone) return (line) => ({ ...common, key: keyOf(line), value: null });
   if (format.keySeparator === undefined) {
-    if (encoders.value !== null) {
+    if (schemas.value) {
       return (line) => isBlank(line) ? null : { ...common, key: null, value: valueOf(line) };
     }
     if (Object.keys(common).length === 0) return (line) => ({ key: null, value: orNull(line) });
@@ -78,14 +72,14 @@ function isBlank(line: Uint8Array): boolean {
 }
 
 /** Converts a part of a line to the bytes to send. */
-function bytesMaker(orNull: (bytes: Uint8Array) => Uint8Array | null, encode: Encode | null) {
-  if (encode === null) return orNull;
+function bytesMaker(orNull: (bytes: Uint8Array) => Uint8Array | null, hasSchema: boolean) {
+  if (!hasSchema) return orNull;
   return (bytes: Uint8Array) => {
     const given = orNull(bytes);
     if (given === null) return null;
     const json = textOf(given);
     if (json === null) throw new UsageError("it is not UTF-8; wanted JSON, which always is");
-    return encode(json);
+    return new JsonPart(json);
   };
 }
 

@@ -17,7 +17,9 @@ import type { ProduceOptions } from "./command.ts";
 import { withoutMark } from "./byte_order_mark.ts";
 import { type ByteSource, LineReader, TOO_LONG } from "./lines.ts";
 import { producerOptions } from "./producer_flags.ts";
-import { type Encoders, type RecordMaker, recordMaker } from "./records.ts";
+import type { Draft } from "./json_record.ts";
+import { type RecordMaker, recordMaker } from "./records.ts";
+import type { RecordWriter } from "./schemas.ts";
 import { beginTransaction, endTransaction, orAbort } from "./transaction.ts";
 
 /** Larger than the library's default, because a tool in a pipe needs throughput, not latency. */
@@ -119,6 +121,11 @@ interface Sending {
 /** Sends every line; resolves with whether the person stopped it. */
 async function sendAll(sending: Sending, source: ByteSource): Promise<boolean> {
   const { cluster, options, context } = sending;
+  const schemas = { key: options.keySchema !== undefined, value: options.schema !== undefined };
+  // Most people have no schemas: then what reads them is not loaded either.
+  const writer = schemas.key || schemas.value
+    ? new (await import("./schemas.ts")).RecordWriter(cluster, options, context)
+    : null;
   const interrupts = listenForInterrupts(context);
   try {
     // A missing topic is reported before the first line is read.
@@ -128,37 +135,30 @@ async function sendAll(sending: Sending, source: ByteSource): Promise<boolean> {
       await complain(context, "told to end before a broker had answered; nothing was sent");
       return true;
     }
-    const encoders = await interrupts.orAsked(schemasOf(cluster, options, context));
-    if (encoders === undefined) return true;
+    if (writer !== null) await interrupts.orAsked(writer.open());
+    if (interrupts.asked) return true;
     const isJson = options.format === "json";
-    const hasJson = isJson || encoders.key !== null || encoders.value !== null;
+    const hasJson = isJson || writer !== null;
     const maxLineBytes = maxRecordBytes * (hasJson ? JSON_GROWTH : 1);
     const lines = new LineReader(withoutMark(source, { isJson }), maxLineBytes);
     return await sendLines(sending, maxRecordBytes, {
       lines,
-      make: recordMaker(options, encoders),
+      make: recordMaker(options, schemas),
+      writer,
       interrupts,
     });
   } finally {
     interrupts.release();
+    writer?.close();
   }
-}
-
-/** Most people have no schemas: then what reads them is not loaded either. */
-async function schemasOf(
-  cluster: Cluster,
-  options: ProduceOptions,
-  context: CliContext,
-): Promise<Encoders> {
-  if (options.schema === undefined && options.keySchema === undefined) return { key: null, value: null };
-  const { encodersOf } = await import("./schemas.ts");
-  return await encodersOf(cluster, options, context);
 }
 
 /** What the records are made of, until the person stops it. */
 interface Input {
   readonly lines: LineReader;
   readonly make: RecordMaker;
+  /** Null without schemas. */
+  readonly writer: RecordWriter | null;
   readonly interrupts: Interrupts;
 }
 
@@ -215,11 +215,27 @@ async function maxBytesOf(topic: string, cluster: Cluster): Promise<number> {
 async function feed(
   { cluster, options, context, tally }: Sending,
   producer: Producer,
-  { lines, make, interrupts }: Input,
+  { lines, make, writer, interrupts }: Input,
 ): Promise<void> {
   const { clock, timers } = context.platform;
   const { topic, rate } = options;
   const startMs = clock.monotonicMs();
+  const send = (record: ProducerRecord) => {
+    tally.underWay++;
+    return producer.send(topic, placed(record, options, cluster));
+  };
+  /** Lines that are encoded together, by their numbers. */
+  const drafts = new Map<number, Draft>();
+  const sendDrafts = async () => {
+    const numbers = [...drafts.keys()];
+    const written = await interrupts.orAsked(writer!.write([...drafts.values()]));
+    drafts.clear();
+    for (const [index, record] of (written ?? []).entries()) {
+      if (typeof record === "string") tally.onFailure(`line ${numbers[index]}: ${record}`);
+      const taken = typeof record === "string" || interrupts.asked ? undefined : send(record);
+      if (taken !== undefined) await interrupts.orAsked(taken);
+    }
+  };
   let number = 0;
   while (await interrupts.orAsked(lines.fill())) {
     for (let line = lines.next(); line !== undefined; line = lines.next()) {
@@ -234,20 +250,26 @@ async function feed(
       }
       if (interrupts.asked) return;
       tally.bytes += line.length;
-      let record: ProducerRecord | null;
+      let record: Draft | null;
       try {
         record = make(line);
       } catch (error) {
         if (!(error instanceof UsageError)) throw error;
+        if (drafts.size > 0) await sendDrafts();
         tally.onFailure(`line ${number}: ${error.message}`);
         continue;
       }
       if (record === null) continue;
-      tally.underWay++;
-      const taken = producer.send(topic, placed(record, options, cluster));
+      if (writer !== null) {
+        if (drafts.set(number, record).size === LINES_PER_TURN || rate !== undefined) await sendDrafts();
+        continue;
+      }
+      const taken = send(record as ProducerRecord);
       if (taken !== undefined) await interrupts.orAsked(taken);
       if (number % LINES_PER_TURN === 0) await timers.yield();
     }
+    // Drafts have views of the lines, which the next read overwrites.
+    if (drafts.size > 0) await sendDrafts();
   }
 }
 

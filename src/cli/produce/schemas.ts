@@ -1,86 +1,90 @@
 /** Writes keys and values with the schemas of `sluice produce --schema` and `--key-schema`. */
 
 import type { Cluster } from "../../client/cluster.ts";
-import { messageOf, UsageError } from "../../core/errors.ts";
-import { parserOf } from "../../schemas/parse.ts";
-import { type Schema, SchemaError } from "../../schemas/schema.ts";
-import { type Encode, encoderOf, type RecordPart } from "../../schemas/wire_format.ts";
+import type { ProducerRecord } from "../../client/producer/options.ts";
+import { UsageError } from "../../core/errors.ts";
+import { checkWriter, encoded, type Writer } from "../../registry/fence/record_encoder.ts";
+import { SchemaError } from "../../schemas/schema.ts";
+import type { RecordPart } from "../../schemas/wire_format.ts";
 import type { CliContext } from "../context.ts";
 import { CommandError } from "../exit.ts";
-import { openRegistry } from "../schema/registry.ts";
-import { bodyOf, versionsPath } from "../schema/schemas.ts";
-import { openSchemas, type WriterSchema } from "../schema/sources.ts";
+import { schemaOfFile } from "../schema/file_schema.ts";
+import { openSchemasLater } from "../schema/later_sources.ts";
 import type { ProduceOptions } from "./command.ts";
-import type { Encoders } from "./records.ts";
+import { type Draft, JsonPart } from "./json_record.ts";
 
-/** Finds the schemas, and registers those of files. */
-export async function encodersOf(
-  cluster: Cluster,
-  options: ProduceOptions,
-  context: CliContext,
-): Promise<Encoders> {
-  const { schema, message, keySchema, keyMessage } = options;
-  const open = async (part: RecordPart, text: string, ofMessage: string | undefined) => {
-    const found = context.platform.disk.exists(text)
-      ? await registered(text, `${options.topic}-${part}`, options, context)
-      : await newest(text, cluster, options, context);
-    return encoderFor(found, part, ofMessage);
-  };
-  return {
-    key: keySchema === undefined ? null : await open("key", keySchema, keyMessage),
-    value: schema === undefined ? null : await open("value", schema, message),
-  };
-}
+const PARTY = "produce";
 
-async function newest(
-  subject: string,
-  cluster: Cluster,
-  options: ProduceOptions,
-  context: CliContext,
-): Promise<WriterSchema> {
-  const schemas = await openSchemas(cluster, options, context);
-  try {
-    const found = await schemas.newest(subject);
-    if (found !== null) return found;
-  } finally {
-    schemas.close();
+/** The schemas of one command. */
+export class RecordWriter {
+  readonly #options: ProduceOptions;
+  readonly #context: CliContext;
+  readonly #schemas: ReturnType<typeof openSchemasLater>;
+  readonly #writers = new Map<RecordPart, Writer>();
+
+  constructor(cluster: Cluster, options: ProduceOptions, context: CliContext) {
+    this.#options = options;
+    this.#context = context;
+    this.#schemas = openSchemasLater(cluster, options, context);
   }
-  throw new CommandError(`"${subject}" is neither a file nor a subject that has a schema`);
-}
 
-/** The schema of a file; one that the subject has already keeps its id. */
-async function registered(
-  file: string,
-  subject: string,
-  options: ProduceOptions,
-  context: CliContext,
-): Promise<WriterSchema> {
-  const body = await bodyOf({ file, type: undefined, references: [] }, context);
-  const parse = await parserOf(body.schemaType);
-  let parsed: Schema;
-  try {
-    parsed = parse(body.schema, new Map());
-  } catch (error) {
-    throw new CommandError([
-      `the schema of ${file} cannot be used: ${messageOf(error)}`,
-      `One that refers to others is registered with "sluice schema register" and named by its subject.`,
-    ]);
+  /** Finds the schemas, and registers those of files. */
+  async open(): Promise<void> {
+    const { schema, message, keySchema, keyMessage } = this.#options;
+    if (keySchema !== undefined) await this.#open("key", keySchema, keyMessage);
+    if (schema !== undefined) await this.#open("value", schema, message);
   }
-  const registry = await openRegistry(options, context);
-  const { id } = await registry.ask("POST", versionsPath(subject), body) as { readonly id: number };
-  return { id, parsed };
-}
 
-/** Adds to an error which part of the record is wrong. */
-function encoderFor({ id, parsed }: WriterSchema, part: RecordPart, message: string | undefined): Encode {
-  const encode = asUsage(() => encoderOf(id, parsed, message), "");
-  return (json) => asUsage(() => encode(json), `the ${part} does not fit its schema: `);
-}
+  async #open(part: RecordPart, name: string, message: string | undefined): Promise<void> {
+    const found = this.#context.platform.disk.exists(name)
+      ? await this.#registered(name, part)
+      : await this.#schemas.newest(name);
+    if (found === null) throw new CommandError(`"${name}" is neither a file nor a subject that has a schema`);
+    const writer = { id: found.id, schema: found.schema, message };
+    await checkWriter(writer, PARTY).catch((error) => {
+      throw error instanceof SchemaError ? new UsageError(error.message) : error;
+    });
+    this.#writers.set(part, writer);
+  }
 
-function asUsage<T>(run: () => T, start: string): T {
-  try {
-    return run();
-  } catch (error) {
-    throw error instanceof SchemaError ? new UsageError(start + error.message) : error;
+  /** The schema of a file; one that the subject has already keeps its id. */
+  async #registered(file: string, part: RecordPart): Promise<Writer> {
+    const { body, schema } = await schemaOfFile(file, this.#schemas.fence, this.#context);
+    return { id: await this.#schemas.register(`${this.#options.topic}-${part}`, body), schema };
+  }
+
+  /** For each draft its record, or why it does not fit. */
+  async write(drafts: readonly Draft[]): Promise<(ProducerRecord | string)[]> {
+    const [keys, values] = [await this.#encode(drafts, "key"), await this.#encode(drafts, "value")];
+    return drafts.map((draft, index) => {
+      const [key, value] = [keys[index] ?? null, values[index] ?? null];
+      if (key instanceof SchemaError) return `the key does not fit its schema: ${key.message}`;
+      if (value instanceof SchemaError) return `the value does not fit its schema: ${value.message}`;
+      return { ...draft, key, value };
+    });
+  }
+
+  async #encode(drafts: readonly Draft[], part: RecordPart): Promise<(Uint8Array | SchemaError | null)[]> {
+    const results: (Draft[RecordPart] | SchemaError)[] = drafts.map((draft) => draft[part]);
+    const writer = this.#writers.get(part)!;
+    while (results.some((one) => one instanceof JsonPart)) {
+      const open = results.flatMap((one, index) =>
+        one instanceof JsonPart ? [{ ...one, writer, index }] : []
+      );
+      let done = 0;
+      for await (const some of encoded(open, PARTY)) {
+        for (const result of some) {
+          const { index, otherwise } = open[done++]!;
+          results[index] = result instanceof SchemaError && otherwise !== null
+            ? new JsonPart(otherwise)
+            : result;
+        }
+      }
+    }
+    return results as (Uint8Array | SchemaError | null)[];
+  }
+
+  close(): void {
+    this.#schemas.close();
   }
 }

@@ -1,113 +1,135 @@
-/** Where commands find the schemas of records: in the topic `_schemas`, or in a registry that is named. */
+/** Where commands find the schemas of records: at the brokers, in the topic `_schemas`, or in a registry that is named. */
 
 import { Cluster } from "../../client/cluster.ts";
 import { BrokerError } from "../../client/errors.ts";
+import { lazily } from "../../core/lazily.ts";
 import type { Platform } from "../../platform/platform.ts";
 import { ErrorCode } from "../../protocol/error_codes.ts";
+import type { Fence } from "../../registry/fence/fence.ts";
+import type { Column, FoundSchema } from "../../registry/found_schemas.ts";
 import { ParsedSchemas } from "../../registry/parsed.ts";
-import type { FoundSchema } from "../../registry/readable_records.ts";
 import type { SchemaReference, StoredSchema } from "../../registry/records.ts";
 import { RegistryState } from "../../registry/state.ts";
-import { schemaNamed } from "../../registry/schema_named.ts";
+import { schemaNamed, versionsLike } from "../../registry/schema_named.ts";
 import { SchemasTopic } from "../../registry/topic.ts";
-import { parserOf } from "../../schemas/parse.ts";
 import type { SchemaType } from "../../schemas/schema.ts";
 import type { SchemaName } from "../../schemas/wire_format.ts";
 import type { CliContext } from "../context.ts";
+import { clusterSchemas } from "./cluster_source.ts";
 import { hasNamedRegistry, openRegistry, type RegistryOptions } from "./registry.ts";
 import { type RegistryClient, RegistryRefusal, type SchemaEntry } from "./registry_client.ts";
-import { versionsPath } from "./schemas.ts";
+import { type SchemaBody, versionsPath } from "./schemas.ts";
 
-/** A schema to write with. */
-export interface WriterSchema extends FoundSchema {
-  readonly id: number;
-}
-
-export interface SchemaSource {
+export interface SchemaFinder {
   /** The schema that a record refers to; null when it is unknown. Rejects when it cannot be read. */
-  find(name: SchemaName, topic: string): Promise<FoundSchema | null>;
+  find(name: SchemaName, column: Column): Promise<FoundSchema | null>;
   /** The newest version of a subject; null where there is none. */
-  newest(subject: string): Promise<WriterSchema | null>;
+  newest(subject: string): Promise<FoundSchema | null>;
+  /** The id of a schema, which becomes a version of the subject unless it is one. */
+  register(subject: string, body: SchemaBody): Promise<number>;
   close(): void;
 }
 
-/** The schemas of the given registry; by default, those in the topic. */
+/** The schemas of the given registry; by default, those of the cluster. */
 export async function openSchemas(
-  cluster: Cluster,
+  { cluster, fence }: { readonly cluster: Cluster; readonly fence: Fence },
   options: RegistryOptions,
   context: CliContext,
-): Promise<SchemaSource> {
-  const openNamed = async () => registrySchemas(await openRegistry(options, context), context.platform);
-  if (await hasNamedRegistry(options, context)) return await openNamed();
-  return orElse(topicSchemas(cluster, context.platform), openNamed);
+): Promise<SchemaFinder> {
+  const schemas = new ParsedSchemas(fence, context.platform.clock);
+  const overHttp = lazily(async () => registrySchemas(await openRegistry(options, context), schemas));
+  if (await hasNamedRegistry(options, context)) return await overHttp();
+  // The connections of a consumer are busy with long polls.
+  const own = new Cluster(cluster.options);
+  try {
+    return await clusterSchemas(own, fence) ??
+      topicSchemas(own, { schemas, overHttp, platform: context.platform });
+  } catch (error) {
+    own.close();
+    throw error;
+  }
 }
 
-/** A user who may not read the topic uses the cluster's registry, which shows the schemas of the user's own topics. */
-function orElse(topic: SchemaSource, openOther: () => Promise<SchemaSource>): SchemaSource {
-  let other: Promise<SchemaSource> | null = null;
-  const ask = async <T>(question: (source: SchemaSource) => Promise<T>): Promise<T> => {
-    if (other !== null) return await question(await other);
-    try {
-      return await question(topic);
-    } catch (error) {
-      const isRefused = error instanceof BrokerError && error.code === ErrorCode.TOPIC_AUTHORIZATION_FAILED;
-      if (!isRefused) throw error;
-      return await question(await (other ??= openOther()));
-    }
-  };
-  return {
-    find: (name, ofTopic) => ask((source) => source.find(name, ofTopic)),
-    newest: (subject) => ask((source) => source.newest(subject)),
-    close: () => topic.close(),
-  };
-}
-
-/** Reads `_schemas` with the login of `cluster`, on connections of its own: those of a consumer are busy with long polls. */
-function topicSchemas({ options }: Cluster, platform: Platform): SchemaSource {
-  const cluster = new Cluster(options);
+/** Reads all of `_schemas`. A user who may not do that, or who registers a schema, needs the cluster's registry. */
+function topicSchemas(
+  cluster: Cluster,
+  { schemas, overHttp, platform }: {
+    readonly schemas: ParsedSchemas;
+    readonly overHttp: () => Promise<SchemaFinder>;
+    readonly platform: Platform;
+  },
+): SchemaFinder {
   const topic = new SchemasTopic({
     loop: platform,
     reading: () => cluster,
     writing: () => cluster,
     replicationFactor: () => 1,
   });
-  const schemas = new ParsedSchemas(parserOf, platform);
-  const parsed = async (stored: StoredSchema | undefined): Promise<WriterSchema | null> =>
-    stored === undefined ? null : { id: stored.id, parsed: await schemas.stored(stored, topic.state) };
+  let isRefused = false;
+  const mayRead = async () => {
+    try {
+      if (!isRefused) await topic.read();
+    } catch (error) {
+      isRefused = error instanceof BrokerError && error.code === ErrorCode.TOPIC_AUTHORIZATION_FAILED;
+      if (!isRefused) throw error;
+    }
+    return !isRefused;
+  };
+  const found = (stored: StoredSchema | undefined): FoundSchema | null => {
+    if (stored === undefined) return null;
+    const subjects = () => versionsLike(stored, topic.state).map(({ subject }) => subject);
+    return { id: stored.id, schema: schemas.stored(stored, topic.state), subjects };
+  };
   return {
-    async find(name, ofTopic) {
-      const known = () => schemaNamed(name, ofTopic, topic.state);
-      if (known() === undefined) await topic.read();
-      return await parsed(known());
+    async find(name, column) {
+      const known = () => found(schemaNamed(name, column.topic, topic.state));
+      return known() ?? (await mayRead() ? known() : await (await overHttp()).find(name, column));
     },
-    async newest(subject) {
-      await topic.read();
-      return await parsed(topic.state.version(subject, "latest"));
-    },
+    newest: async (subject) =>
+      await mayRead()
+        ? found(topic.state.version(subject, "latest"))
+        : await (await overHttp()).newest(subject),
+    register: async (subject, body) => await (await overHttp()).register(subject, body),
     close: () => cluster.close(),
   };
 }
 
 /** Reads schemas from a registry over HTTP. */
-function registrySchemas(registry: RegistryClient, platform: Platform): SchemaSource {
-  const schemas = new ParsedSchemas(parserOf, platform);
-  const ask = async (path: string): Promise<WriterSchema | null> => {
-    const entry = await registry.ask("GET", path).catch((error) => {
-      if (error instanceof RegistryRefusal && Math.floor(error.code / 100) === 404) return null;
+function registrySchemas(registry: RegistryClient, schemas: ParsedSchemas): SchemaFinder {
+  const get = <T>(path: string) =>
+    (registry.ask("GET", path) as Promise<T>).catch((error) => {
+      if (error instanceof RegistryRefusal && String(error.code).startsWith("404")) return null;
       throw error;
-    }) as SchemaEntry | null;
-    if (entry === null) return null;
+    });
+  const found = async (entry: SchemaEntry, id: number, subjects: readonly string[]): Promise<FoundSchema> => {
     const state = new RegistryState();
-    const schema = textOf(entry);
-    await addReferences(registry, schema.references, state);
-    return { id: entry.id, parsed: await schemas.parse({ subject: "", ...schema }, state) };
+    const text = textOf(entry);
+    await addReferences(registry, text.references, state);
+    return { id, schema: schemas.of({ subject: "", ...text }, state, "with"), subjects: () => subjects };
   };
   return {
-    find: (name) => ask(typeof name === "string" ? `/schemas/guids/${name}` : `/schemas/ids/${name}`),
-    newest: (subject) => ask(`${versionsPath(subject)}/latest`),
+    async find(name, { topic, part }) {
+      const usual = `${topic}-${part}`;
+      const path = `/schemas/${typeof name === "string" ? "guids" : "ids"}/${name}`;
+      // The subject tells the context of an id.
+      const query = `subject=${encodeURIComponent(usual)}`;
+      const entry = await get<SchemaEntry>(`${path}?${query}`) ?? await get<SchemaEntry>(path);
+      if (entry === null) return null;
+      // No other bytes are a GUID by accident.
+      if (typeof name === "string") return await found(entry, entry.id ?? -1, [usual]);
+      const subjects = await get<string[]>(`${path}/subjects?deleted=true&${query}`);
+      return await found(entry, name, Array.isArray(subjects) ? subjects : []);
+    },
+    async newest(subject) {
+      const entry = await get<SchemaEntry>(`${versionsPath(subject)}/latest`);
+      return entry && await found(entry, entry.id, [subject]);
+    },
+    register: async (subject, body) =>
+      (await registry.ask("POST", versionsPath(subject), body) as SchemaEntry).id,
     close: () => {},
   };
 }
+
 function textOf({ schema, schemaType = "AVRO", references = [] }: SchemaEntry) {
   return {
     schema,

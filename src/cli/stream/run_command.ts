@@ -51,7 +51,7 @@ export const programFlags = {
   ),
   registry: optional(option("--registry", valueOf("URL", parseUrl), {
     description:
-      message`The schema registry of records that have schemas. Otherwise that of SLUICE_REGISTRY, or the topic _schemas.`,
+      message`The schema registry of records that have schemas. Otherwise that of SLUICE_REGISTRY, or that of the cluster.`,
   })),
 };
 

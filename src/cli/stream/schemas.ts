@@ -2,6 +2,9 @@
 
 import type { Cluster } from "../../client/cluster.ts";
 import { messageOf } from "../../core/errors.ts";
+import type { FoundSchema } from "../../registry/found_schemas.ts";
+import { parserOf } from "../../schemas/parse.ts";
+import type { Schema } from "../../schemas/schema.ts";
 import { RegistryOutage, type SchemaRegistry } from "../../stream/schemas.ts";
 import { type CliContext, ExitCode } from "../context.ts";
 import { CommandError } from "../exit.ts";
@@ -20,10 +23,20 @@ export function registryOf(
     throw new RegistryOutage(`the schema registry does not answer: ${messageOf(error)}`);
   };
   return {
-    find: (name, topic) => schemas.find(name, topic).catch(orOutage),
-    newest: (subject) => schemas.newest(subject).catch(orOutage),
+    find: (name, topic) => schemas.find(name, { topic, part: "value" }).then(parsed, orOutage),
+    newest: (subject) => schemas.newest(subject).then(parsed, orOutage),
     close: schemas.close,
   };
+}
+
+/** A program needs its values at once. It runs in a process of its own, which has limits when it is deployed. */
+async function parsed(
+  found: FoundSchema | null,
+): Promise<{ readonly id: number; readonly parsed: Schema } | null> {
+  if (found === null) return null;
+  const { source: { type, text, references }, failure } = found.schema;
+  if (failure !== null) throw failure;
+  return { id: found.id, parsed: (await parserOf(type))(text, new Map(references)) };
 }
 
 /** Whether the registry may answer later: it or a broker is not there, or has a failure of its own. */

@@ -14,8 +14,7 @@ import { type CliContext, complain, ExitCode, sayLine } from "../context.ts";
 import { linesOf } from "../lines.ts";
 import { argument, duration, message, option, optional, string, withDefault } from "../options.ts";
 import { withoutMark } from "../produce/byte_order_mark.ts";
-import { jsonRecord } from "../produce/json_record.ts";
-import type { Encoders } from "../produce/records.ts";
+import { JsonPart, jsonRecord, type WithSchemas } from "../produce/json_record.ts";
 import { callsIn, loadProgram, placed } from "./load_program.ts";
 
 const flags = {
@@ -92,12 +91,16 @@ function topicFinder(topics: readonly string[], otherwise: string | undefined): 
 }
 
 /** JSON stands for what has a schema: `sluice consume --format json` prints it as `decodedKey` and `decodedValue`. */
-function encodersFor(topic: string, { globalTables, subtopologies }: Topology): Encoders {
+function schemasOf(topic: string, { globalTables, subtopologies }: Topology): WithSchemas {
   const nodes = subtopologies.flatMap((one) => one.nodes);
   const serdes = globalTables.find((table) => table.topic === topic) ??
     nodes.find(({ source }) => source?.name === topic)?.serdes;
-  const encoder = (serde: AnySerde | undefined) => serde?.beforeReading === undefined ? null : encodeUtf8;
-  return { key: encoder(serdes?.keySerde), value: encoder(serdes?.valueSerde) };
+  const hasSchema = (serde: AnySerde | undefined) => serde?.beforeReading !== undefined;
+  return { key: hasSchema(serdes?.keySerde), value: hasSchema(serdes?.valueSerde) };
+}
+
+function bytesOf(part: Uint8Array | JsonPart | null): Uint8Array | null {
+  return part instanceof JsonPart ? encodeUtf8(part.json) : part;
 }
 
 async function run(options: Options, context: CliContext): Promise<number> {
@@ -142,10 +145,10 @@ async function run(options: Options, context: CliContext): Promise<number> {
       const topic = topicOf(line);
       const { key, value, headers, timestamp = program.wallMs } = jsonRecord(
         line,
-        encodersFor(topic, topology),
+        schemasOf(topic, topology),
       );
       if (timestamp > program.wallMs) await program.tick(Number(timestamp));
-      await program.process(topic, { key, value, headers, timestamp });
+      await program.process(topic, { key: bytesOf(key), value: bytesOf(value), headers, timestamp });
     });
   }
   await attempt("--advance", () => program.tick(program.wallMs + options.advance));

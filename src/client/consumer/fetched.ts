@@ -96,6 +96,17 @@ export class FetchedRecords implements TopicPartition {
     }
   }
 
+  /** {@link forEach} for a visitor that may have to wait. */
+  async forEachWaiting(visit: (record: FetchedRecord) => boolean | Promise<boolean>): Promise<void> {
+    for (const batch of this.#visibleBatches()) {
+      const cursor = new RecordCursor(batch);
+      while (cursor.next()) {
+        const goesOn = cursor.offset < this.fromOffset || visit(cursor);
+        if (goesOn !== true && !await goesOn) return;
+      }
+    }
+  }
+
   /** The records as {@link forEach} has them, one by one, for callers that wait between them. */
   *records(): Generator<FetchedRecord, void> {
     for (const batch of this.#visibleBatches()) {
@@ -106,17 +117,18 @@ export class FetchedRecords implements TopicPartition {
 
   /** {@link forEach} in steps, for code that shares a thread with a broker. `what` names the steps in metrics. */
   async forEachInSlices(
-    visit: (record: FetchedRecord) => boolean,
+    visit: (record: FetchedRecord) => boolean | Promise<boolean>,
     work: Work,
   ): Promise<void> {
     await runSteps(this.#eachInSteps(visit, work), work);
   }
 
-  *#eachInSteps(visit: (record: FetchedRecord) => boolean, work: Work): Steps<void> {
+  *#eachInSteps(visit: (record: FetchedRecord) => boolean | Promise<boolean>, work: Work): Steps<void> {
     for (const batch of this.#visibleBatches()) {
       const cursor = new RecordCursor(batch, { payload: yield* outcomeOf(payloadOf(batch, work)) });
       while (cursor.next()) {
-        if (cursor.offset >= this.fromOffset && !visit(cursor)) return;
+        const goesOn = cursor.offset < this.fromOffset || visit(cursor);
+        if (goesOn !== true && !(yield* outcomeOf(goesOn))) return;
         yield;
       }
     }

@@ -1,6 +1,6 @@
 /** The schema registry. */
 
-import { boolean, choice, list, short } from "../definition.ts";
+import { boolean, choice, list, long, short } from "../definition.ts";
 
 /** What new versions of a schema must be compatible with, as Confluent's registry calls it. */
 export const COMPATIBILITY_LEVELS = [
@@ -28,6 +28,16 @@ export const schemaRegistryConfigs = {
     "Whether a new Avro schema is refused when a field's default value is not of its type.",
     false,
     { acts: true, own: true },
+  ),
+  "schema.job.max.ms": long(
+    "How much processor time it may take to parse or compare a schema, or to check, decode or encode one record.",
+    5_000,
+    { min: 100, acts: true, own: true },
+  ),
+  "schema.job.max.memory.bytes": long(
+    "How much memory such a job may take in its helper process.",
+    268_435_456,
+    { min: 33_554_432, acts: true, own: true },
   ),
   "schema.registry.topic.replication.factor": short(
     "How many replicas the topic _schemas is created with.",

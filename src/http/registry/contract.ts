@@ -2,7 +2,7 @@
 
 import { ruleSetOf } from "../../registry/data_contract.ts";
 import type { Metadata, Rule, RuleSet } from "../../registry/records.ts";
-import type { EntityTags } from "../../registry/tagging.ts";
+import type { EntityTags } from "../../schemas/tags.ts";
 import {
   type Fields,
   flagIn,
@@ -31,7 +31,8 @@ export function ruleSetIn(fields: Fields, name: string): RuleSet | null {
   const found = objectIn(fields, name);
   if (found === null) return null;
   const lists = ["migrationRules", "domainRules", "encodingRules"];
-  return ruleSetOf(lists.map((list) => [list, (objectsIn(found, list) ?? []).map(ruleOf)]));
+  const rules = lists.map((list) => [list, (objectsIn(found, list) ?? []).map(ruleOf)]);
+  return ruleSetOf({ ...Object.fromEntries(rules), enableAt: textIn(found, "enableAt") });
 }
 
 /** The tags to add to records and fields of a schema, or to remove from them. */

@@ -5,8 +5,9 @@ import { refusals, RegistryError } from "../../registry/errors.ts";
 import type { SchemaReference } from "../../registry/records.ts";
 import type { Registry } from "../../registry/registry.ts";
 import type { SentSchema } from "../../registry/sent.ts";
-import { isValidSubject, parseSubject, subjectText } from "../../registry/subjects.ts";
+import { isValidSubject, parseSubject, subjectText, topicOf } from "../../registry/subjects.ts";
 import type { SchemaType } from "../../schemas/schema.ts";
+import { TopicRight } from "../../security/acl/rights.ts";
 import type { Sender } from "../sender.ts";
 import { entityTagsIn, metadataIn, ruleSetIn } from "./contract.ts";
 import { type Fields, flagIn, numberIn, objectsIn, textIn } from "./fields.ts";
@@ -76,10 +77,12 @@ export function fieldsIn({ body }: Pick<RegistryRequest, "body">): Fields {
   throw new RegistryError(body === null ? 422 : 400, "the body must be a JSON object");
 }
 
-/** The schema that came for a subject. */
+/** The schema that came for a subject. Its sender must be allowed to read the schemas that it refers to. */
 export function schemaIn(request: RegistryRequest, subject: string): SentSchema {
   const body = fieldsIn(request);
   const id = numberIn(body, "id") ?? -1;
+  const references = (objectsIn(body, "references") ?? []).map(referenceOf);
+  for (const one of references) request.sender.demand(TopicRight.DESCRIBE, topicOf(one.subject));
   const tagging = {
     toAdd: entityTagsIn(body, "schemaTagsToAdd"),
     toRemove: entityTagsIn(body, "schemaTagsToRemove"),
@@ -90,7 +93,7 @@ export function schemaIn(request: RegistryRequest, subject: string): SentSchema 
     subject,
     schemaType: (textIn(body, "schemaType") ?? "AVRO") as SchemaType,
     schema: textIn(body, "schema") ?? "",
-    references: (objectsIn(body, "references") ?? []).map(referenceOf),
+    references,
     metadata: metadataIn(body, "metadata"),
     ruleSet: ruleSetIn(body, "ruleSet"),
     id: id < 0 ? null : id,

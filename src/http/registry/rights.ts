@@ -9,6 +9,11 @@ export function maySee(sender: Sender, subject: string): boolean {
   return sender.has(TopicRight.DESCRIBE, topicOf(subject));
 }
 
+/** Whether the sender may see the settings of contexts and the registry. */
+export function maySeeShared(sender: Sender): boolean {
+  return sender.has(ClusterRight.DESCRIBE) || sender.has(ClusterRight.DESCRIBE_CONFIGS);
+}
+
 /** Throws when the sender may not see a subject, or the settings of a context or the registry. */
 export function demandSight(sender: Sender, subject: string | null): void {
   if (!isShared(subject)) sender.demand(TopicRight.DESCRIBE, topicOf(subject!));

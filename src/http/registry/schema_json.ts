@@ -1,9 +1,9 @@
 /** How schemas and settings are answered. */
 
 import { guidOf } from "../../registry/guid.ts";
+import { refusing } from "../../registry/parsed.ts";
 import type { StoredSchema } from "../../registry/records.ts";
 import { contextOf, subjectSeenFrom } from "../../registry/subjects.ts";
-import { tagsIn } from "../../registry/tagging.ts";
 import type { RegistryRequest } from "./request.ts";
 
 /** The fields of a schema without its subject and version. Avro and empty fields are left out, as clients expect. */
@@ -39,7 +39,7 @@ export async function textOf(one: StoredSchema, { query, registry }: RegistryReq
   const form = FORMS.get(query.get("format") ?? "");
   if (form === undefined) return one.schema;
   const { state, schemas } = registry.known;
-  return (await schemas.stored(one, state))[form] ?? one.schema;
+  return await refusing(schemas.stored(one, state).textIn(form), one) ?? one.schema;
 }
 
 /** The forms of a schema's text, by the names that requests have for them. */
@@ -54,7 +54,7 @@ export async function tagsJson(one: StoredSchema, { query, registry }: RegistryR
   const wanted = query.getAll("findTags").filter((tag) => tag !== "");
   if (wanted.length === 0) return {};
   const { state, schemas } = registry.known;
-  const found = tagsIn(await schemas.stored(one, state)).filter(({ tags }) =>
+  const found = (await refusing(schemas.stored(one, state).tags(), one)).filter(({ tags }) =>
     wanted.includes("*") || tags.some((tag) => wanted.includes(tag))
   );
   const schemaTags = found.map(({ entity: { path, type }, tags }) => ({

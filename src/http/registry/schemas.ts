@@ -1,6 +1,7 @@
 /** Routes for schemas by id, for consumers, and for lists of schemas. */
 
 import { addTo } from "../../core/lists.ts";
+import { listsOf } from "../../registry/data_contract.ts";
 import { refusals } from "../../registry/errors.ts";
 import type { RuleSet, StoredSchema } from "../../registry/records.ts";
 import type { RegistryState } from "../../registry/state.ts";
@@ -15,7 +16,7 @@ import {
 import { SCHEMA_TYPES } from "../../schemas/schema.ts";
 import { flag, idIn, type RegistryRequest } from "./request.ts";
 import { contextNamed } from "./context_path.ts";
-import { demandChange, maySee } from "./rights.ts";
+import { demandChange, maySee, maySeeShared } from "./rights.ts";
 import { contentOf, newerFieldsOf, tagsJson, textOf, versionJson } from "./schema_json.ts";
 import { matchingSubjects, pageOf } from "./subjects.ts";
 
@@ -92,8 +93,11 @@ export async function listVersionsOfId(request: RegistryRequest): Promise<readon
 
 async function byGuid(request: RegistryRequest): Promise<readonly StoredSchema[]> {
   const guid = request.params["guid"]!.toLowerCase();
-  const { state } = await request.registry.newest();
-  const found = state.byGuid(guid).filter((one) => maySee(request.sender, one.subject));
+  await request.registry.newest();
+  await request.registry.indexGuids();
+  const found = request.registry.known.state.byGuid(guid).filter((one) =>
+    maySee(request.sender, one.subject)
+  );
   if (found.length === 0) throw refusals.noSchema(guid);
   return found;
 }
@@ -143,13 +147,18 @@ function aliasesIn(request: RegistryRequest, state: RegistryState): Map<string, 
 }
 
 function hasRule(rules: RuleSet | null, type: string): boolean {
-  return Object.values(rules ?? {}).some((list) => list?.some((one) => one.type === type));
+  return listsOf(rules).some(([, list]) => list.some((one) => one.type === type));
 }
 
 export async function listContexts(request: RegistryRequest): Promise<readonly string[]> {
   const { state } = await request.registry.newest();
   const prefix = request.query.get("contextPrefix") ?? "";
-  return pageOf(request, state.contexts.filter((one) => one.startsWith(prefix)));
+  const { sender } = request;
+  const seen = maySeeShared(sender)
+    ? null
+    : new Set(state.subjects("with").filter((one) => maySee(sender, one)).map(contextOf));
+  const contexts = state.contexts.filter((one) => one === DEFAULT_CONTEXT || seen === null || seen.has(one));
+  return pageOf(request, contexts.filter((one) => one.startsWith(prefix)));
 }
 
 export async function removeContext(request: RegistryRequest): Promise<Response> {

@@ -103,7 +103,9 @@ export async function getVersionText(request: RegistryRequest): Promise<Response
 
 export async function listReferrers(request: RegistryRequest): Promise<readonly number[]> {
   const { subject, version } = await requestedVersion(request, "with");
-  const referrers = request.registry.known.state.referrers(subject, version);
+  const referrers = request.registry.known.state.referrers(subject, version).filter((one) =>
+    maySee(request.sender, one.subject)
+  );
   return pageOf(request, [...new Set(referrers.map(({ id }) => id))].sort((a, b) => a - b));
 }
 

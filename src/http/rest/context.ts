@@ -11,8 +11,7 @@ import { BodyReader } from "./body.ts";
 import { Seats } from "./groups/seats.ts";
 import { Limiter } from "./limiter.ts";
 import { Producers } from "./records/producers.ts";
-import type { ValueFormat } from "./records/json_values.ts";
-import { type KnownSchema, readableRecords, RecordView } from "./records/record_view.ts";
+import { type KnownSchema, readableRecords, RecordView, type ViewChoice } from "./records/record_view.ts";
 import { TransactionalIds } from "./records/transactional_ids.ts";
 
 /** How many requests may follow a topic, wait for records or a rebalance, or ask the controller, at the same time. */
@@ -75,8 +74,8 @@ export class RestContext {
   }
 
   /** How a sender sees records. */
-  viewFor(sender: Sender, format: ValueFormat): RecordView {
-    return new RecordView({ readable: this.#readable, sender, format });
+  viewFor(sender: Sender, { format, keyAs, valueAs }: ViewChoice): RecordView {
+    return new RecordView({ readable: this.#readable, sender, format, keyAs, valueAs });
   }
 
   /** Describes the whole cluster, once for all concurrent requests. */

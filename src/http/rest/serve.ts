@@ -3,7 +3,7 @@
 import { messageOf } from "../../core/errors.ts";
 import { inOneTurn, type Loop, runSteps } from "../../core/runner.ts";
 import { pathOf } from "../origin/url.ts";
-import { jsonTextSteps } from "../json.ts";
+import { jsonPieceSteps } from "../json.ts";
 import type { HttpLoad } from "../load.ts";
 import { contentTypeOf, parseJson } from "./body.ts";
 import { anybody, type Sender } from "../sender.ts";
@@ -156,7 +156,7 @@ async function responseOf(
   if (reply instanceof Response) return reply;
   const status = reply.status ?? success.status;
   if (status === 204) return new Response(null, { status });
-  return load.answer(await runSteps(jsonTextSteps(reply.body as object), work), {
+  return load.answer([...await runSteps(jsonPieceSteps(reply.body as object), work), "\n"], {
     status,
     headers: NO_STORE,
   });

@@ -7,6 +7,7 @@ import type { BunSockets } from "./bun_sockets.ts";
 import { FsDisk } from "./fs_disk.ts";
 import { http1 } from "./http1_server.ts";
 import { isCached } from "./linux_calls.ts";
+import { startNodeHelper } from "./node_child.ts";
 import { nodeDatagrams } from "./node_datagrams.ts";
 import { nodeLockDirectory } from "./node_lock.ts";
 import { systemLookUp } from "./system_lookup.ts";
@@ -27,6 +28,7 @@ export function bunPlatform(): Platform {
     lookUp: systemLookUp,
     datagrams: nodeDatagrams,
     tls: systemTls,
+    startHelper: startNodeHelper,
     http: http1(network),
     aws: awsProviders,
   };

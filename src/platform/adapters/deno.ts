@@ -2,6 +2,7 @@
 
 import type { Platform } from "../platform.ts";
 import { awsProviders } from "./aws_providers.ts";
+import { startDenoHelper } from "./deno_child.ts";
 import { denoHttp } from "./deno_http.ts";
 import { denoLockDirectory } from "./deno_lock.ts";
 import { denoNetwork } from "./deno_network.ts";
@@ -32,6 +33,9 @@ export function denoPlatform(): Platform {
     lookUp: systemLookUp,
     datagrams: nodeDatagrams,
     tls: systemTls,
+    ...(Deno.permissions.querySync({ name: "run" }).state === "granted"
+      ? { startHelper: startDenoHelper }
+      : {}),
     http: denoHttp,
     aws: awsProviders,
   };

@@ -3,6 +3,7 @@
 import type { ChildProcess, ChildSignal } from "../process.ts";
 import { readerOf } from "./child_output.ts";
 import { signalChild } from "./child_signals.ts";
+import { programEntry, runningExecutable } from "./program_entry.ts";
 
 /** Once an upgrade has replaced the file, systems give another path, which leads nowhere. */
 const EXECUTABLE = Deno.execPath();
@@ -17,9 +18,21 @@ export function startDenoAgain(
   args: readonly string[],
   environment: Readonly<Record<string, string>>,
 ): ChildProcess {
-  const [command, ...first] = thisProgram();
-  const child = new Deno.Command(command, {
-    args: [...first, ...args],
+  return start([...thisProgram(), ...args], environment);
+}
+
+/** See `Platform.startHelper`. */
+export function startDenoHelper(args: readonly string[]): ChildProcess {
+  const entry = Deno.build.standalone ? [] : ["run", "-A", "--no-check", programEntry() ?? Deno.mainModule];
+  return start([runningExecutable(EXECUTABLE), ...entry, ...args], {});
+}
+
+function start(
+  [command, ...args]: readonly string[],
+  environment: Readonly<Record<string, string>>,
+): ChildProcess {
+  const child = new Deno.Command(command!, {
+    args,
     env: environment,
     stdin: "piped",
     stdout: "piped",

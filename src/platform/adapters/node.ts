@@ -3,6 +3,7 @@
 import type { Platform } from "../platform.ts";
 import { awsProviders } from "./aws_providers.ts";
 import { FsDisk } from "./fs_disk.ts";
+import { startNodeHelper } from "./node_child.ts";
 import { nodeDatagrams } from "./node_datagrams.ts";
 import { nodeHttp } from "./node_http.ts";
 import { nodeLockDirectory } from "./node_lock.ts";
@@ -23,6 +24,7 @@ export function nodePlatform(): Platform {
     lookUp: systemLookUp,
     datagrams: nodeDatagrams,
     tls: systemTls,
+    startHelper: startNodeHelper,
     http: nodeHttp,
     aws: awsProviders,
   };

@@ -6,6 +6,7 @@ import process from "node:process";
 import type { ChildProcess } from "../process.ts";
 import { readerOf } from "./child_output.ts";
 import { signalChild } from "./child_signals.ts";
+import { programEntry, runningExecutable } from "./program_entry.ts";
 
 /** Where the files of a program that Bun compiled seem to be. */
 const COMPILED = /^(\/\$bunfs\/|[A-Z]:[\\/]~BUN)/;
@@ -24,8 +25,21 @@ export function startNodeAgain(
   args: readonly string[],
   environment: Readonly<Record<string, string>>,
 ): ChildProcess {
-  const [command = EXECUTABLE, ...first] = thisProgram();
-  const child = spawn(command, [...first, ...args], {
+  return start([...thisProgram(), ...args], environment);
+}
+
+/** See `Platform.startHelper`. It gets no options of the runtime, which may be those of a debugger or test runner. */
+export function startNodeHelper(args: readonly string[]): ChildProcess {
+  const [, script = ""] = process.argv;
+  const entry = COMPILED.test(script) ? [] : [programEntry() ?? script];
+  return start([runningExecutable(EXECUTABLE), ...entry, ...args], { NODE_OPTIONS: "", BUN_OPTIONS: "" });
+}
+
+function start(
+  [command, ...args]: readonly string[],
+  environment: Readonly<Record<string, string>>,
+): ChildProcess {
+  const child = spawn(command!, args, {
     env: { ...process.env, ...environment },
     stdio: ["pipe", "pipe", "pipe"],
   });

@@ -5,6 +5,7 @@
 
 import * as fs from "node:fs";
 import { setPriority } from "node:os";
+import process from "node:process";
 import { Worker } from "node:worker_threads";
 
 export interface WatchLimits {
@@ -16,6 +17,10 @@ export interface WatchLimits {
 
 /** How often the thread looks, and how often the process shows that it comes back, in milliseconds. */
 const INTERVAL_MS = 50;
+/** The same for jobs, which can take tens of megabytes meanwhile. */
+const JOB_INTERVAL_MS = 20;
+/** About the memory of the thread. */
+const THREAD_BYTES = 16 * 1024 * 1024;
 /** How long an orderly end may take after standard input has ended, in milliseconds. */
 const GRACE_MS = 3_000;
 /** A lower priority than that of the process that started it. */
@@ -27,12 +32,12 @@ const MAX_SILENCE_MS = 300_000;
 /** On a busy machine code takes longer, so its processor time counts. The silence is counted: the machine may sleep. */
 const WATCH = `
 const fs = require("node:fs");
-const { beats, maxMemoryBytes, maxBusyMs, maxSilenceMs, intervalMs, graceMs, mark } =
+const { beats, maxMemoryBytes, maxBusyMs, maxSilenceMs, intervalMs, graceMs, mark, place, listens } =
   require("node:worker_threads").workerData;
 const kill = () => process.kill(process.pid, "SIGKILL");
-const end = (failure) => {
+const end = (failure, limit) => {
   try {
-    fs.writeSync(2, "\\n" + mark + JSON.stringify({ failure }) + "\\n");
+    fs.writeSync(2, "\\n" + mark + JSON.stringify({ failure, limit, place: place?.[0] }) + "\\n");
   } finally {
     kill();
   }
@@ -54,8 +59,8 @@ setInterval(() => {
   silentMs += intervalMs;
   if (processorMs() - sinceMs > maxBusyMs) end("it ran for " + maxBusyMs + " ms without giving others a turn");
   if (silentMs > maxSilenceMs) end("it waited for " + maxSilenceMs + " ms without giving others a turn");
-  const bytes = process.memoryUsage().rss;
-  if (bytes > maxMemoryBytes) end("it took " + bytes + " bytes of memory; allowed are " + maxMemoryBytes);
+  const bytes = process.memoryUsage.rss();
+  if (bytes > maxMemoryBytes) end("it took " + bytes + " bytes of memory; allowed are " + maxMemoryBytes, "memory");
 }, intervalMs);
 const leave = () => {
   require("node:worker_threads").parentPort.postMessage("stop");
@@ -66,7 +71,8 @@ const listen = () => fs.read(0, Buffer.alloc(64), 0, 64, null, (error, length) =
   else if (error !== null || length === 0) leave();
   else listen();
 });
-listen();
+if (listens) listen();
+else require("node:worker_threads").parentPort.postMessage("watching");
 `;
 
 /**
@@ -74,11 +80,39 @@ listen();
  * It calls `stop` when standard input has ended; a signal would kill the process on Windows.
  */
 export function watchThisProcess(limits: WatchLimits, mark: string, stop: () => void): void {
+  watch({ ...limits, mark, listens: true }, INTERVAL_MS).on("message", stop).unref();
+}
+
+/** A process that does jobs, as {@link watchJobs} sees it. */
+export interface WatchedJobs {
+  /** The line at a limit has the number in it as `place`, and `limit` is "memory" for that limit. */
+  readonly place: Int32Array;
+  /** The memory of the process before its first job. */
+  readonly baseBytes: number;
+  residentBytes(): number;
+}
+
+/** The same for a process that reads its input itself, and may grow by `allowedBytes`. Resolves once it is watched. */
+export async function watchJobs(
+  { maxBusyMs, allowedBytes }: { readonly maxBusyMs: number; readonly allowedBytes: number },
+  mark: string,
+): Promise<WatchedJobs> {
+  const place = new Int32Array(new SharedArrayBuffer(4));
+  const residentBytes = () => process.memoryUsage.rss();
+  const baseBytes = residentBytes() + THREAD_BYTES;
+  const thread = watch({ maxBusyMs, maxMemoryBytes: baseBytes + allowedBytes, mark, place }, JOB_INTERVAL_MS);
+  thread.ref();
+  await new Promise((resolve, reject) => thread.once("message", resolve).once("error", reject));
+  thread.unref();
+  return { place, baseBytes, residentBytes };
+}
+
+function watch(settings: WatchLimits & Record<string, unknown>, intervalMs: number): Worker {
   const beats = new Int32Array(new SharedArrayBuffer(4));
-  setInterval(() => Atomics.add(beats, 0, 1), INTERVAL_MS).unref();
-  const times = { intervalMs: INTERVAL_MS, graceMs: GRACE_MS, maxSilenceMs: MAX_SILENCE_MS };
-  const workerData = { ...limits, ...times, beats, mark };
-  new Worker(WATCH, { eval: true, workerData }).on("message", stop).unref();
+  setInterval(() => Atomics.add(beats, 0, 1), intervalMs).unref();
+  const workerData = { ...settings, intervalMs, graceMs: GRACE_MS, maxSilenceMs: MAX_SILENCE_MS, beats };
+  const thread = new Worker(WATCH, { eval: true, workerData });
+  thread.unref();
   try {
     setPriority(PRIORITY);
     // Where memory runs out, Linux ends this process first.
@@ -86,4 +120,5 @@ export function watchThisProcess(limits: WatchLimits, mark: string, stop: () => 
   } catch {
     // Not every system has both.
   }
+  return thread;
 }

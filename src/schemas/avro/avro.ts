@@ -1,11 +1,12 @@
 /** Avro schemas behind the interface of src/schemas/schema.ts. */
 
 import { messageOf } from "../../core/errors.ts";
-import { parseExact, printExact } from "../../core/exact_json.ts";
+import { parseExact } from "../../core/exact_json.ts";
+import { decodeText, type JsonOutput } from "../json_output.ts";
 import { type Incompatibility, type ParseSchema, type Schema, SchemaError } from "../schema.ts";
 import type { EditTags } from "../tags.ts";
 import { findIncompatibilities } from "./compatibility.ts";
-import { decode } from "./decode.ts";
+import { decoderOf } from "./decode.ts";
 import { encode } from "./encode.ts";
 import { Parser } from "./parse.ts";
 import { printNormalized, printType } from "./print.ts";
@@ -28,6 +29,7 @@ class AvroSchema implements Schema {
   readonly #root: AvroType;
   /** Names of types that other schemas define. */
   readonly #referred: readonly string[];
+  #decode: Schema["writeJson"] | null = null;
 
   constructor(root: AvroType, referred: readonly string[], flaw: string | null) {
     this.#root = root;
@@ -66,7 +68,11 @@ class AvroSchema implements Schema {
   }
 
   decode(data: Uint8Array): string {
-    return printExact(decode(this.#root, data));
+    return decodeText(this, data);
+  }
+
+  writeJson(data: Uint8Array, output: JsonOutput): void {
+    (this.#decode ??= decoderOf(this.#root))(data, output);
   }
 
   encode(json: string): Uint8Array {
@@ -76,6 +82,6 @@ class AvroSchema implements Schema {
     } catch (error) {
       throw new SchemaError(`The value is not JSON: ${messageOf(error)}`);
     }
-    return encode(this.#root, value, json.length);
+    return encode(this.#root, value);
   }
 }

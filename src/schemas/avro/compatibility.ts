@@ -13,8 +13,7 @@ import {
   simpleNameOf,
 } from "./types.ts";
 
-/** The most pairs of types that are compared, because a schema of megabytes would take too long. */
-const MAX_PAIRS = 1_000_000;
+/** Deeper comparisons would overflow the stack. */
 const MAX_DEPTH = 1500;
 
 /** The types that a reader also accepts and converts. */
@@ -56,7 +55,6 @@ class Comparison {
    * compatible until proved otherwise.
    */
   readonly #known = new Map<AvroType, Map<AvroType, { canRead: boolean; readonly isReported: boolean }>>();
-  #pairs = 0;
   #depth = 0;
 
   /** Without a path, as for a branch that need not fit, nothing is reported. */
@@ -65,7 +63,7 @@ class Comparison {
     if (ofReader === undefined) this.#known.set(reader, ofReader = new Map());
     const known = ofReader.get(writer);
     if (known !== undefined && (known.canRead || known.isReported || path === null)) return known.canRead;
-    if (++this.#pairs > MAX_PAIRS || ++this.#depth > MAX_DEPTH) {
+    if (++this.#depth > MAX_DEPTH) {
       throw new SchemaError("The schemas are too large to compare");
     }
     const result = { canRead: true, isReported: path !== null };

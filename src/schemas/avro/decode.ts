@@ -1,122 +1,178 @@
-/** From Avro's binary encoding to JSON (specification 1.12, "Binary Encoding"). */
+/**
+ * From Avro's binary encoding to JSON (specification 1.12, "Binary Encoding"). It is not avsc, because avsc refuses
+ * longs beyond 2^53, and because writing JSON directly is faster than making values first (scripts/bench/schemas.ts).
+ */
 
 import { ByteReader } from "../../core/byte_reader.ts";
-import { messageOf } from "../../core/errors.ts";
-import { setField } from "../../core/exact_json.ts";
-import { SchemaError } from "../schema.ts";
-import { textOf } from "../../core/utf8.ts";
-import { Progress } from "./progress.ts";
-import { showBytes, showFloat, showLong } from "./scalars.ts";
-import type { AvroType } from "./types.ts";
-import { showBranch, sizeOf } from "./unions.ts";
+import { parseExact, printExact } from "../../core/exact_json.ts";
+import { latin1Of } from "../../core/text_file.ts";
+import { decodeUtf8, encodeUtf8 } from "../../core/utf8.ts";
+import type { JsonOutput } from "../json_output.ts";
+import { readableBytes, readableNumber } from "./logical.ts";
+import { shortestFloat } from "./scalars.ts";
+import {
+  type AvroType,
+  type FixedType,
+  nameOf,
+  type PrimitiveType,
+  type RecordType,
+  type UnionType,
+} from "./types.ts";
+import { isAlwaysPlain, isPlain } from "./unions.ts";
 
-/** Decodes `data` to JSON. Throws {@link SchemaError} when it does not match the type. */
-export function decode(type: AvroType, data: Uint8Array): unknown {
-  const decoder = new Decoder(data);
-  try {
-    return decoder.whole(type);
-  } catch (error) {
-    if (error instanceof SchemaError) throw error;
-    return decoder.progress.fail(messageOf(error));
-  }
+/** Reads one value and writes its JSON. */
+type Copy = (reader: ByteReader, output: JsonOutput) => void;
+
+const COMMA = 0x2c;
+const scratch = new DataView(new ArrayBuffer(4));
+const scratch64 = new DataView(new ArrayBuffer(8));
+
+export function decoderOf(type: AvroType): (data: Uint8Array, output: JsonOutput) => void {
+  const copy = copierOf(type);
+  const reader = new ByteReader(new Uint8Array(0));
+  return (data, output) => {
+    reader.restart(data, 0, data.length);
+    copy(reader, output);
+    if (reader.remaining > 0) output.remark(`${reader.remaining} bytes follow that are none of the schema`);
+  };
 }
 
-class Decoder {
-  readonly progress: Progress;
-  readonly #reader: ByteReader;
-
-  constructor(data: Uint8Array) {
-    this.#reader = new ByteReader(data);
-    this.progress = new Progress(data.length);
-  }
-
-  whole(type: AvroType): unknown {
-    const value = this.#value(type);
-    const rest = this.#reader.remaining;
-    return rest === 0 ? value : this.progress.fail(`${rest} bytes follow that are none of the schema`);
-  }
-
-  #value(type: AvroType): unknown {
-    const reader = this.#reader;
-    switch (type.kind) {
-      case "null":
-        return null;
-      case "boolean":
-        return this.#boolean();
-      case "int":
-      case "long": {
-        const value = reader.readVarlong();
-        if (type.kind === "int" && value !== (Number(value) | 0)) this.progress.fail(`${value} is no int`);
-        return showLong(type, value);
-      }
-      case "float":
-        return showFloat(type, viewOf(reader.readView(4)).getFloat32(0, true));
-      case "double":
-        return showFloat(type, viewOf(reader.readView(8)).getFloat64(0, true));
-      case "bytes":
-        return showBytes(type, reader.readView(this.#length()));
-      case "fixed":
-        return showBytes(type, reader.readView(type.size));
-      case "string":
-        return textOf(reader.readView(this.#length())) ?? this.progress.fail("the text is not UTF-8");
-      case "enum":
-        return type.symbols[this.#index(type.symbols.length, "symbol")];
-      case "array": {
-        const list: unknown[] = [];
-        this.#items(() => list.push(this.progress.into(list.length, () => this.#value(type.items))));
-        return list;
-      }
-      case "map": {
-        const fields = {};
-        this.#items(() => {
-          const key = textOf(reader.readView(this.#length())) ?? this.progress.fail("a key is not UTF-8");
-          setField(fields, key, this.progress.into(key, () => this.#value(type.values)));
-        });
-        return fields;
-      }
-      case "record": {
-        const fields = {};
-        for (const field of type.fields) {
-          setField(fields, field.name, this.progress.into(field.name, () => this.#value(field.type)));
-        }
-        return fields;
-      }
-      case "union": {
-        const index = this.#index(type.branches.length, "branch");
-        const value = this.#value(type.branches[index]!);
-        this.progress.spend(type.branches.length * sizeOf(value));
-        return showBranch(type, index, value);
-      }
+function copierOf(type: AvroType): Copy {
+  switch (type.kind) {
+    case "null":
+      return (_, output) => output.json("null");
+    case "boolean":
+      return (reader, output) => {
+        const byte = reader.readUint8();
+        output.json(byte < 2 ? `${byte === 1}` : output.path.fail(`a boolean is 0 or 1, not ${byte}`));
+      };
+    case "int":
+    case "long":
+      return integerCopier(type);
+    case "float":
+      return (reader, output) => {
+        scratch.setInt32(0, reader.readInt32());
+        writeFloat(shortestFloat(scratch.getFloat32(0, true)), output);
+      };
+    case "double":
+      return (reader, output) => {
+        scratch64.setInt32(0, reader.readInt32());
+        scratch64.setInt32(4, reader.readInt32());
+        writeFloat(scratch64.getFloat64(0, true), output);
+      };
+    case "bytes":
+    case "fixed":
+      return bytesCopier(type);
+    case "string":
+      return (reader, output) => void copyString(reader, output);
+    case "enum": {
+      const symbols = type.symbols.map((symbol) => JSON.stringify(symbol));
+      return (reader, output) => output.json(choose(symbols, "symbol", reader, output));
     }
-  }
-
-  #boolean(): boolean {
-    const byte = this.#reader.readUint8();
-    return byte < 2 ? byte === 1 : this.progress.fail(`a boolean is 0 or 1, not ${byte}`);
-  }
-
-  /** Reads the place of something of which there are `count`. */
-  #index(count: number, what: string): number {
-    const index = this.#reader.readVarlong();
-    return index >= 0 && index < count ? Number(index) : this.progress.fail(`there is no ${what} ${index}`);
-  }
-
-  #length(): number {
-    const length = this.#reader.readVarlong();
-    return length >= 0 ? Number(length) : this.progress.fail(`a length cannot be ${length}`);
-  }
-
-  /**
-   * Reads the blocks of an array or map. A negative count is followed by the block's size, for readers that skip it.
-   */
-  #items(read: () => void): void {
-    for (let count = this.#reader.readVarlong(); count !== 0; count = this.#reader.readVarlong()) {
-      if (count < 0) this.#length();
-      for (let left = Math.abs(Number(count)); left > 0; left--) read();
+    case "array":
+      return itemsCopier(copierOf(type.items), { isMap: false });
+    case "map":
+      return itemsCopier(copierOf(type.values), { isMap: true });
+    case "record":
+      return recordCopier(type);
+    case "union": {
+      const branches = type.branches.map((_, index) => branchCopier(type, index));
+      return (reader, output) => choose(branches, "branch", reader, output)(reader, output);
     }
   }
 }
 
-function viewOf(bytes: Uint8Array): DataView {
-  return new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
+function integerCopier(type: PrimitiveType): Copy {
+  const readable = readableNumber(type);
+  return (reader, output) => {
+    const value = reader.readVarlong();
+    if (type.kind === "int" && value !== (Number(value) | 0)) output.path.fail(`${value} is no int`);
+    const shown = readable?.show(value) ?? null;
+    if (shown === null) output.long(value);
+    else output.json(`"${shown}"`);
+  };
+}
+
+/** JSON has no number for some floats, and JavaScript writes no minus for zero. */
+function writeFloat(value: number, output: JsonOutput): void {
+  output.json(!Number.isFinite(value) ? `"${value}"` : Object.is(value, -0) ? "-0.0" : `${value}`);
+}
+
+/** Plain bytes have a character for each of them, as in Avro's own JSON. */
+function bytesCopier(type: PrimitiveType | FixedType): Copy {
+  const readable = readableBytes(type);
+  return (reader, output) => {
+    const bytes = reader.readView(type.kind === "fixed" ? type.size : readLength(reader, output));
+    output.json(printExact(readable?.show(bytes, (reason) => output.remark(reason)) ?? latin1Of(bytes)));
+  };
+}
+
+/** Returns where the bytes of the string begin. */
+function copyString(reader: ByteReader, output: JsonOutput): number {
+  const from = reader.take(readLength(reader, output));
+  if (!output.string(reader.bytes, from, reader.position)) output.remark("the text is not UTF-8");
+  return from;
+}
+
+/** Reads the blocks of an array or map. A negative count is followed by the block's size, for readers that skip it. */
+function itemsCopier(copy: Copy, { isMap }: { readonly isMap: boolean }): Copy {
+  return (reader, output) => {
+    output.json(isMap ? "{" : "[");
+    let index = 0;
+    for (let count = reader.readVarlong(); count !== 0; count = reader.readVarlong()) {
+      if (count < 0) readLength(reader, output);
+      for (let left = Math.abs(Number(count)); left > 0; left--, index++) {
+        if (index > 0) output.writeUint8(COMMA);
+        output.enter(isMap ? decodeUtf8(reader.bytes, copyString(reader, output), reader.position) : index);
+        if (isMap) output.json(":");
+        copy(reader, output);
+        output.path.leave();
+      }
+    }
+    output.json(isMap ? "}" : "]");
+  };
+}
+
+/** Its fields are prepared with the first value, because they may refer to the record. */
+function recordCopier(type: RecordType): Copy {
+  let fields:
+    | readonly { readonly name: string; readonly label: Uint8Array; readonly copy: Copy }[]
+    | undefined;
+  return (reader, output) => {
+    fields ??= type.fields.map(({ name, type }, at) => ({
+      name,
+      label: encodeUtf8(`${at === 0 ? "{" : ","}${JSON.stringify(name)}:`),
+      copy: copierOf(type),
+    }));
+    for (const { name, label, copy } of fields) {
+      output.writeRaw(label);
+      output.enter(name);
+      copy(reader, output);
+      output.path.leave();
+    }
+    output.json(fields.length === 0 ? "{}" : "}");
+  };
+}
+
+function branchCopier(union: UnionType, index: number): Copy {
+  const copy = copierOf(union.branches[index]!);
+  if (isAlwaysPlain(union, index)) return copy;
+  return (reader, output) => {
+    const start = output.position;
+    copy(reader, output);
+    const text = output.textFrom(start);
+    if (isPlain(union, index, parseExact(text.replace(/^"\\ud800(.*)"$/, "$1")))) return;
+    output.position = start;
+    output.json(`{${JSON.stringify(nameOf(union.branches[index]!))}:${text}}`);
+  };
+}
+
+function choose<T>(choices: readonly T[], what: string, reader: ByteReader, output: JsonOutput): T {
+  const index = reader.readVarlong();
+  return choices[Number(index)] ?? output.path.fail(`there is no ${what} ${index}`);
+}
+
+function readLength(reader: ByteReader, output: JsonOutput): number {
+  const length = reader.readVarlong();
+  return length >= 0 ? Number(length) : output.path.fail(`a length cannot be ${length}`);
 }

@@ -4,29 +4,25 @@ import { ByteWriter } from "../../core/byte_writer.ts";
 import { isFields, printExact } from "../../core/exact_json.ts";
 import type { Long } from "../../core/long.ts";
 import { encodeUtf8 } from "../../core/utf8.ts";
+import { Path } from "../path.ts";
 import { ownOf } from "./defaults.ts";
-import { Progress } from "./progress.ts";
-import { describe, type ScalarType, storedOf } from "./scalars.ts";
+import { bothReadings, describe, type ScalarType, storedOf } from "./scalars.ts";
 import { type AvroType, nameOf, type RecordType, type UnionType } from "./types.ts";
-import { choicesOf, defaultChoice, sizeOf } from "./unions.ts";
+import { choicesOf, closestChoice, defaultChoice } from "./unions.ts";
 
 /** How much of a value a message quotes, in characters. */
 const MAX_SHOWN = 100;
 
-/** The bytes for a value of JSON; `size` is that of its text. Throws {@link SchemaError} where it is none of the type. */
-export function encode(type: AvroType, value: unknown, size: number): Uint8Array {
-  const encoder = new Encoder(size);
+/** The bytes for a value of JSON. Throws {@link SchemaError} where it is none of the type. */
+export function encode(type: AvroType, value: unknown): Uint8Array {
+  const encoder = new Encoder();
   encoder.value(type, value, false);
   return encoder.writer.toBytes();
 }
 
 class Encoder {
   readonly writer = new ByteWriter();
-  readonly #progress: Progress;
-
-  constructor(size: number) {
-    this.#progress = new Progress(size);
-  }
+  readonly #path = new Path();
 
   /** `isDefault` for a default value in the schema, which has neither union branches nor readable forms. */
   value(type: AvroType, value: unknown, isDefault: boolean): void {
@@ -57,7 +53,7 @@ class Encoder {
     write: (item: unknown, key: string | number) => void,
   ): void {
     if (entries.length > 0) this.writer.writeVarlong(entries.length);
-    for (const [key, item] of entries) this.#progress.into(key, () => write(item, key));
+    for (const [key, item] of entries) this.#into(key, () => write(item, key));
     this.writer.writeVarlong(0);
   }
 
@@ -67,25 +63,26 @@ class Encoder {
     for (const field of type.fields) {
       const own = ownOf(value, field.name);
       if (own !== undefined) given++;
-      this.#progress.into(field.name, () => {
+      this.#into(field.name, () => {
         if (own !== undefined) this.value(field.type, own, isDefault);
         else if (field.default !== undefined) this.value(field.type, field.default, true);
-        else this.#progress.fail("the field is missing and has no default");
+        else this.#path.fail("the field is missing and has no default");
       });
     }
     if (given === Object.keys(value).length) return;
     const names = new Set(type.fields.map((field) => field.name));
     const unknown = Object.keys(value).filter((name) => !names.has(name));
-    this.#progress.fail(`${type.fullName} has no field ${unknown.join(", ").slice(0, MAX_SHOWN)}`);
+    this.#path.fail(`${type.fullName} has no field ${unknown.join(", ").slice(0, MAX_SHOWN)}`);
   }
 
   #union(type: UnionType, value: unknown, isDefault: boolean): void {
-    this.#progress.spend(type.branches.length * sizeOf(value));
-    const [choice, second] = isDefault ? [defaultChoice(type, value)] : choicesOf(type, value);
+    const [choice = closestChoice(type, value), second] = isDefault
+      ? [defaultChoice(type, value)]
+      : choicesOf(type, value);
     if (choice === undefined) return this.#refuse(type, value);
     if (second !== undefined) {
       const names = [choice, second].map(({ index }) => `{"${nameOf(type.branches[index]!)}": ...}`);
-      this.#progress.fail(`${shown(value)} fits more than one branch: write ${names.join(" or ")}`);
+      this.#path.fail(`${shown(value)} fits more than one branch: write ${names.join(" or ")}`);
     }
     this.writer.writeVarlong(choice.index);
     this.value(type.branches[choice.index]!, choice.value, isDefault);
@@ -94,6 +91,14 @@ class Encoder {
   #scalar(type: ScalarType, value: unknown, isDefault: boolean): void {
     const stored = storedOf(type, value, isDefault);
     if (stored === undefined) return this.#refuse(type, value);
+    const both = isDefault ? null : bothReadings(type, value);
+    if (both !== null) {
+      this.#path.fail(
+        `${shown(value)} is ambiguous: ${both[0]} as digits, and ${
+          both[1]
+        } as the bytes of Avro's own JSON; wanted the number without quotes`,
+      );
+    }
     switch (type.kind) {
       case "null":
         return;
@@ -117,6 +122,12 @@ class Encoder {
     }
   }
 
+  #into(step: string | number, write: () => void): void {
+    this.#path.enter(step);
+    write();
+    this.#path.leave();
+  }
+
   #float(size: number, write: (view: DataView) => void): void {
     const bytes = new Uint8Array(size);
     write(new DataView(bytes.buffer));
@@ -130,7 +141,7 @@ class Encoder {
 
   #refuse(type: AvroType, value: unknown): never {
     const wanted = describe(type);
-    return this.#progress.fail(`wanted ${wanted.slice(0, MAX_SHOWN)}, not ${shown(value)}`);
+    return this.#path.fail(`wanted ${wanted.slice(0, MAX_SHOWN)}, not ${shown(value)}`);
   }
 }
 

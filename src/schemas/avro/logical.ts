@@ -1,6 +1,5 @@
 /** Logical types (Avro specification 1.12): the readable forms of numbers and bytes. */
 
-import { DecodeError } from "../../core/errors.ts";
 import { WrittenNumber } from "../../core/exact_json.ts";
 import { toHex } from "../../core/hex.ts";
 import { type Long, toLong } from "../../core/long.ts";
@@ -12,9 +11,9 @@ import type { FixedType, PrimitiveType } from "./types.ts";
 export interface Readable<Stored> {
   /**
    * Null when there is no readable form, such as for a day after the year 9999; the stored value is shown then.
-   * Throws {@link DecodeError} for an invalid value.
+   * `onInvalid` gets the reason why a value is none of the type.
    */
-  show(stored: Stored): unknown;
+  show(stored: Stored, onInvalid?: (reason: string) => void): unknown;
   /** Null when the value is no readable form. */
   read(value: unknown): Stored | null;
 }
@@ -49,7 +48,7 @@ const DATE: Readable<Long> = {
 };
 
 const UUID: Readable<Uint8Array> = {
-  show: javaUuid,
+  show: (bytes) => javaUuid(bytes),
   read(value) {
     if (typeof value !== "string" || !/^[\da-f]{8}(-[\da-f]{4}){3}-[\da-f]{12}$/i.test(value)) return null;
     return bytesOf(value.replaceAll("-", ""));
@@ -70,6 +69,7 @@ function time(digits: number): Readable<Long> {
 function timestamp(digits: number, zone: "Z" | ""): Readable<Long> {
   return {
     show(count) {
+      if (digits === 3) return dateOf(Number(count))?.slice(0, 23).concat(zone) ?? null;
       const second = 10n ** BigInt(digits);
       const fraction = ((BigInt(count) % second) + second) % second;
       const seconds = (BigInt(count) - fraction) / second;
@@ -121,14 +121,15 @@ function countOf(text: string, digits: number): Long | null {
 /** `size` is that of a fixed type. */
 function decimal(precision: number, scale: number, size: number | null): Readable<Uint8Array> {
   return {
-    show(bytes) {
+    show(bytes, onInvalid) {
       if (bytes.length === 0 || bytes.length > MAX_DIGITS) {
-        throw new DecodeError(`a decimal cannot have ${bytes.length} bytes`);
+        onInvalid?.(`a decimal cannot have ${bytes.length} bytes`);
+        return null;
       }
       const value = BigInt.asIntN(bytes.length * 8, BigInt(`0x${toHex(bytes)}`));
       const unsigned = String(value < 0n ? -value : value);
       if (unsigned.length > precision) {
-        throw new DecodeError(`a decimal has ${precision} digits, not ${unsigned.length}`);
+        onInvalid?.(`a decimal has ${precision} digits, not ${unsigned.length}`);
       }
       const digits = unsigned.padStart(scale + 1, "0");
       const point = digits.length - scale;
@@ -136,6 +137,7 @@ function decimal(precision: number, scale: number, size: number | null): Readabl
       return new WrittenNumber(value < 0n ? `-${text}` : text);
     },
     read(value) {
+      if (Array.isArray(value)) return null;
       const unscaled = unscaledOf(value instanceof WrittenNumber ? value.text : String(value), scale);
       if (unscaled === null || String(unscaled).replace("-", "").length > precision) return null;
       // One bit more than the number has, for its sign.

@@ -2,6 +2,7 @@
 
 import { isFields, parseExact } from "../../core/exact_json.ts";
 import { messageOf } from "../../core/errors.ts";
+import { placeOfError } from "../../core/json_syntax.ts";
 import { SchemaError } from "../schema.ts";
 import { isValidDefault } from "./defaults.ts";
 import { definitionOf, printJson, printType } from "./print.ts";
@@ -215,9 +216,12 @@ function jsonOf(text: string): unknown {
   try {
     return parseExact(text);
   } catch (error) {
-    const bare = text.replace(COMMENT_OR_STRING, (part, comment) => comment === undefined ? part : " ");
+    const bare = text.replace(
+      COMMENT_OR_STRING,
+      (part, comment) => comment === undefined ? part : part.replace(/./g, " "),
+    );
     if (bare !== text) return jsonOf(bare);
-    throw new SchemaError(`The schema is not JSON: ${messageOf(error)}`);
+    throw new SchemaError(`The schema is not JSON${placeOfError(text)}: ${messageOf(error)}`);
   }
 }
 

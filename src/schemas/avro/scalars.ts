@@ -1,7 +1,6 @@
 /** Values of primitive types: their bytes in Avro, and their JSON. */
 
-import { longOf, plainNumber, WrittenNumber } from "../../core/exact_json.ts";
-import type { Long } from "../../core/long.ts";
+import { longOf, plainNumber, printExact } from "../../core/exact_json.ts";
 import { isNotFinite } from "./defaults.ts";
 import { readableBytes, readableNumber } from "./logical.ts";
 import { type AvroType, type EnumType, type FixedType, nameOf, type PrimitiveType } from "./types.ts";
@@ -9,33 +8,12 @@ import { type AvroType, type EnumType, type FixedType, nameOf, type PrimitiveTyp
 export type ScalarType = PrimitiveType | EnumType | FixedType;
 
 const MAX_INT = 2 ** 31 - 1;
-/** How many arguments a call may have everywhere. */
-const CHUNK_BYTES = 8192;
 
 /** The name of a type in messages. */
 export function describe(type: AvroType): string {
   if (type.kind === "union") return type.branches.map(describe).join(" or ");
   const logical = type.attributes.get("logicalType");
   return typeof logical === "string" ? `${nameOf(type)} (${logical})` : nameOf(type);
-}
-
-/** The JSON of an int or long, with all its digits. */
-export function showLong(type: PrimitiveType, stored: Long): unknown {
-  return readableNumber(type)?.show(stored) ??
-    (typeof stored === "bigint" ? new WrittenNumber(String(stored)) : stored);
-}
-
-/** The JSON of a float or double. JSON has no number for some of them, and `JSON.stringify` no minus for zero. */
-export function showFloat(type: PrimitiveType, stored: number): unknown {
-  if (!Number.isFinite(stored)) return String(stored);
-  if (Object.is(stored, -0)) return new WrittenNumber("-0.0");
-  return type.kind === "float" ? shortestFloat(stored) : stored;
-}
-
-/** The JSON of bytes: a character for each of them, as in Avro's own JSON. */
-export function showBytes(type: PrimitiveType | FixedType, stored: Uint8Array): unknown {
-  return readableBytes(type)?.show(stored) ??
-    textOfBytes(stored);
 }
 
 /**
@@ -78,21 +56,28 @@ export function storedOf(type: ScalarType, value: unknown, isDefault = false) {
   }
 }
 
+/**
+ * The two amounts that a text can be for a decimal: its digits, and its characters as bytes, which is Avro's own JSON.
+ * Null when it has one reading at most.
+ */
+export function bothReadings(type: ScalarType, value: unknown): readonly [string, string] | null {
+  if (typeof value !== "string" || (type.kind !== "bytes" && type.kind !== "fixed")) return null;
+  const readable = readableBytes(type);
+  const forms = [readable?.read(value), storedOf(type, value, true) as Uint8Array | undefined];
+  let isValid = true;
+  const [digits, bytes] = forms.map((one) => one && printExact(readable?.show(one, () => isValid = false)));
+  return digits && bytes && isValid && digits !== bytes ? [digits, bytes] : null;
+}
+
 /** The shortest number that becomes the same float. */
 export function shortestFloat(float: number): number {
-  for (let digits = 1; digits < 9; digits++) {
+  if (float === 0) return float;
+  // A float has 6 digits at least, and zeros at their end do not show.
+  for (let digits = Math.abs(float) < 2 ** -126 ? 1 : 6; digits < 9; digits++) {
     const short = Number(float.toPrecision(digits));
     if (Math.fround(short) === float) return short;
   }
   return float;
-}
-
-function textOfBytes(bytes: Uint8Array): string {
-  let text = "";
-  for (let at = 0; at < bytes.length; at += CHUNK_BYTES) {
-    text += String.fromCharCode(...bytes.subarray(at, at + CHUNK_BYTES));
-  }
-  return text;
 }
 
 /** Null where a character is none of a byte. */

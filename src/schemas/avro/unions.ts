@@ -26,17 +26,37 @@ export function choicesOf(union: UnionType, value: unknown): readonly Choice[] {
   return union.branches.flatMap((branch, index) => mayBe(branch, value) ? [{ index, value }] : []);
 }
 
-/** The limit of checks when the branch of a value is chosen. */
-export function sizeOf(value: unknown): number {
-  return isFields(value) ? 1 + Object.keys(value).length : 1;
+/** The branch that a value which fits none was probably meant for, so that a message can name the wrong field. */
+export function closestChoice(union: UnionType, value: unknown): Choice | undefined {
+  if (!isFields(value)) return undefined;
+  const names = Object.keys(value);
+  const named = names.length === 1 ? union.branches.findIndex((branch) => nameOf(branch) === names[0]) : -1;
+  if (named >= 0) return { index: named, value: value[names[0]!] };
+  const known = union.branches.map((branch) =>
+    branch.kind === "record" ? names.filter((name) => shapeOf(branch).names.has(name)).length : -1
+  );
+  const most = known.reduce((a, b) => Math.max(a, b), -1);
+  return most < 0 ? undefined : { index: known.indexOf(most), value };
 }
 
-/** The JSON for a value of the branch at `index`. */
-export function showBranch(union: UnionType, index: number, value: unknown): unknown {
+/** Whether a value of the branch at `index` is read as that without the name of the branch. */
+export function isPlain(union: UnionType, index: number, value: unknown): boolean {
   const [first, second] = choicesOf(union, value);
-  const isPlain = first !== undefined && second === undefined && first.index === index &&
-    first.value === value;
-  return isPlain ? value : { [nameOf(union.branches[index]!)]: value };
+  return first !== undefined && second === undefined && first.index === index && first.value === value;
+}
+
+/** Whether {@link isPlain} holds for all values of a branch; false where that depends on the value. */
+export function isAlwaysPlain(union: UnionType, index: number): boolean {
+  const branch = union.branches[index]!;
+  if (branch.kind === "map") return false;
+  if (branch.kind === "record") {
+    const { fields } = branch;
+    const looksNamed = fields.length === 1 && union.branches.some((one) => nameOf(one) === fields[0]!.name);
+    return !looksNamed && isPlain(union, index, Object.fromEntries(fields.map(({ name }) => [name, null])));
+  }
+  // Only numbers and strings can be of two types.
+  const isShared = (type: AvroType) => !["null", "boolean", "array", "map", "record"].includes(type.kind);
+  return !isShared(branch) || union.branches.filter(isShared).length === 1;
 }
 
 /** The default of a field names no branch: the first that it fits is meant. */

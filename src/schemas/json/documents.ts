@@ -2,6 +2,7 @@
 
 import { isFields } from "../../core/exact_json.ts";
 import { SchemaError } from "../schema.ts";
+import { metaSchema } from "./keywords.ts";
 
 /** The year for those drafts that have no number any more. */
 export type Draft = 4 | 6 | 7 | 2019 | 2020;
@@ -12,6 +13,8 @@ export interface Place {
   /** The URI that references in it are relative to. */
   readonly base: string;
   readonly draft: Draft;
+  /** The resources with dynamic anchors through which it was reached, the outermost first. */
+  readonly scope: readonly string[];
 }
 
 /** The URI of a schema that has none. */
@@ -44,6 +47,10 @@ export class Documents {
   /** Everything with its own URI, including anchors. */
   readonly #identified = new Map<string, Place>();
   readonly #places = new WeakMap<object, Place>();
+  /** The dynamic anchors of each resource. A recursive anchor has the empty name. */
+  readonly #dynamic = new Map<string, Map<string, Place>>();
+
+  #meta: Place | null = null;
 
   constructor(schema: unknown, references: ReadonlyMap<string, unknown>) {
     this.root = this.#add(schema, NO_URI);
@@ -54,12 +61,18 @@ export class Documents {
 
   /** The place of a nested schema. */
   placeOf(schema: unknown, parent: Place): Place {
-    return isFields(schema) && this.#places.get(schema) || { ...parent, schema };
+    const place = isFields(schema) && this.#places.get(schema) || { ...parent, schema };
+    const { scope } = parent;
+    const isNew = this.#dynamic.has(place.base) && !scope.includes(place.base);
+    return { ...place, scope: isNew ? [...scope, place.base] : scope };
   }
 
   /** Throws {@link SchemaError} where `reference` leads nowhere. */
-  find(reference: string, from: Place): Place {
-    if (META_SCHEMA.test(reference)) return { ...from, schema: true };
+  find(reference: string, from: Place, { isDynamic }: { readonly isDynamic: boolean }): Place {
+    if (META_SCHEMA.test(reference)) {
+      const isWhole = /\/schema#?$/.test(reference);
+      return isWhole ? this.#meta ??= this.#add(metaSchema(), "schema:///meta") : { ...from, schema: true };
+    }
     const hash = reference.indexOf("#");
     const uri = hash < 0 ? reference : reference.slice(0, hash);
     const fragment = hash < 0 ? "" : decoded(reference.slice(hash + 1));
@@ -73,7 +86,11 @@ export class Documents {
     if (found === undefined) {
       throw new SchemaError(`"${reference}" refers to a definition that does not exist`);
     }
-    return found;
+    const anchorIn = (base: string) => this.#dynamic.get(base)?.get(fragment);
+    const outermost = isDynamic && anchorIn(found.base) !== undefined
+      ? from.scope.map(anchorIn).find(Boolean)
+      : undefined;
+    return { ...outermost ?? found, scope: from.scope };
   }
 
   #document(uri: string, base: string): Place | undefined {
@@ -94,26 +111,32 @@ export class Documents {
 
   #add(document: unknown, uri: string): Place {
     const draft = draftOf(document);
-    const place = this.#index({ schema: document, base: uri, draft });
+    const place = this.#index({ schema: document, base: uri, draft, scope: [] }, true);
     for (const known of [uri, place.base]) this.#identified.set(known, place);
     return place;
   }
 
   /** Notes the URIs and anchors in a schema. */
-  #index(given: Place): Place {
+  #index(given: Place, isRoot = false): Place {
     const { schema, draft } = given;
     if (Array.isArray(schema)) {
       for (const item of schema) this.#index({ ...given, schema: item });
     }
     if (!isFields(schema)) return given;
     const id = schema[draft === 4 ? "id" : "$id"];
-    const hasUri = typeof id === "string" && !id.startsWith("#");
-    const place = hasUri ? { schema, draft, base: resolve(given.base, id).replace(/#.*/, "") } : given;
+    // Older drafts ignore an id beside a reference, but many schemas have both at their root.
+    const isIgnored = draft < 2019 && "$ref" in schema && !isRoot;
+    const hasUri = typeof id === "string" && !id.startsWith("#") && !isIgnored;
+    const place = hasUri ? { ...given, base: resolve(given.base, id).replace(/#.*/, "") } : given;
     this.#places.set(schema, place);
     if (hasUri) this.#identified.set(place.base, place);
     const anchors = [schema["$anchor"], schema["$dynamicAnchor"], hasUri ? undefined : id];
     for (const anchor of anchors) {
       if (typeof anchor === "string") this.#identified.set(`${place.base}#${anchor.replace("#", "")}`, place);
+    }
+    const dynamic = schema["$recursiveAnchor"] === true ? "" : schema["$dynamicAnchor"];
+    if (typeof dynamic === "string") {
+      this.#dynamic.set(place.base, (this.#dynamic.get(place.base) ?? new Map()).set(dynamic, place));
     }
     for (const [name, value] of Object.entries(schema)) {
       if (!DATA.has(name)) this.#index({ ...place, schema: value });

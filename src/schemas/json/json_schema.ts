@@ -2,9 +2,12 @@
 
 import { checkNesting, isFields, parseExact } from "../../core/exact_json.ts";
 import { messageOf } from "../../core/errors.ts";
+import { placeOfError } from "../../core/json_syntax.ts";
+import { textOf } from "../../core/utf8.ts";
+import { decodeText, type JsonOutput } from "../json_output.ts";
 import { type Incompatibility, type ParseSchema, type Schema, SchemaError } from "../schema.ts";
 import type { EditTags } from "../tags.ts";
-import { Checker } from "./check/checker.ts";
+import { type Check, checkerOf } from "./check.ts";
 import { findIncompatibilities } from "./compare/compare.ts";
 import { editTags } from "./tags.ts";
 import { compactJson, sortedJson } from "./text.ts";
@@ -26,7 +29,7 @@ function parseJson(text: string, what: string): unknown {
     checkNesting(text);
     return JSON.parse(text);
   } catch (error) {
-    throw new SchemaError(`${what} is not JSON that can be used: ${messageOf(error)}`);
+    throw new SchemaError(`${what} is not JSON that can be used${placeOfError(text)}: ${messageOf(error)}`);
   }
 }
 
@@ -36,13 +39,12 @@ class JsonSchema implements Schema {
   /** The title: clients name subjects after it. */
   readonly recordName: string | null;
   readonly #definitions: Definitions;
-  readonly #checker: Checker;
+  #check: Check | null = null;
 
   constructor(text: string, recordName: string | null, definitions: Definitions) {
     this.canonical = compactJson(text);
     this.recordName = recordName;
     this.#definitions = definitions;
-    this.#checker = new Checker(definitions);
   }
 
   get fieldNames(): readonly string[] {
@@ -66,22 +68,24 @@ class JsonSchema implements Schema {
   }
 
   decode(data: Uint8Array): string {
-    let text: string;
-    try {
-      text = new TextDecoder("utf-8", { fatal: true, ignoreBOM: true }).decode(data);
-    } catch {
-      throw new SchemaError("the data is not UTF-8");
-    }
-    return this.#checked(text);
+    return decodeText(this, data);
+  }
+
+  writeJson(data: Uint8Array, output: JsonOutput): void {
+    const text = textOf(data) ?? output.path.fail("the data is not UTF-8");
+    const problem = this.#problemOf(text);
+    if (problem !== null) output.remark(problem);
+    output.json(compactJson(text));
   }
 
   encode(json: string): Uint8Array {
-    return new TextEncoder().encode(this.#checked(json));
+    const problem = this.#problemOf(json);
+    if (problem !== null) throw new SchemaError(problem);
+    return new TextEncoder().encode(compactJson(json));
   }
 
-  /** The shortest JSON text of data. Throws {@link SchemaError} when they do not match the schema. */
-  #checked(json: string): string {
-    this.#checker.checkValue(parseJson(json, "the data"), json.length);
-    return compactJson(json);
+  /** Null for data that match the schema. Throws {@link SchemaError} when they are not JSON. */
+  #problemOf(json: string): string | null {
+    return (this.#check ??= checkerOf(this.#definitions))(parseJson(json, "the data"));
   }
 }

@@ -86,3 +86,27 @@ export const TYPES: Readonly<Record<string, Group | null>> = {
   boolean: null,
   null: null,
 };
+
+/** A schema for data that are schemas themselves, of any draft. It checks the keywords that all drafts agree on. */
+export function metaSchema(): object {
+  const self = { $ref: "#" };
+  const byName = { type: "object", additionalProperties: self };
+  const forms: { readonly [form in Form]?: object } = {
+    count: { type: "integer", minimum: 0 },
+    text: { type: "string" },
+    pattern: { type: "string" },
+    names: { type: "array", items: { type: "string" } },
+    list: { type: "array" },
+    schema: { anyOf: [self, { type: "array", items: self }] },
+    schemas: { type: "array", items: self },
+    schemasByName: byName,
+    schemasByPattern: byName,
+  };
+  const keywords = Object.entries(KEYWORDS).map(([name, { form }]) => [name, forms[form] ?? true]);
+  const name = { enum: Object.keys(TYPES) };
+  const type = { anyOf: [name, { type: "array", items: name }] };
+  return {
+    type: ["object", "boolean"],
+    properties: { ...Object.fromEntries(keywords), type, definitions: byName, $defs: byName },
+  };
+}

@@ -2,45 +2,30 @@
 
 import { RE2JS } from "re2js";
 
-type Find = (text: string) => boolean;
-
-/** How many patterns are kept compiled. */
-const MAX_KNOWN = 1_000;
-
-/** Finds patterns in texts. Each is compiled once. */
-export class Patterns {
-  readonly #known = new Map<string, Find | null>();
-
-  /**
-   * Whether a text matches a pattern; null when this is not checked, because the pattern has look-around or
-   * back-references, which can take very long. Throws `SyntaxError` for an invalid pattern.
-   */
-  find(pattern: string, text: string): boolean | null {
-    let find = this.#known.get(pattern);
-    if (find === undefined) {
-      if (this.#known.size >= MAX_KNOWN) this.#known.clear();
-      this.#known.set(pattern, find = finderOf(pattern));
-    }
-    return find === null ? null : find(text);
-  }
+/** The pattern as JavaScript takes it with the flag `u`, which JSON Schema prescribes; null where it does not. */
+export function unicodeSource(pattern: string): string | null {
+  // Other languages allow a backslash before any punctuation.
+  const source = pattern.replace(
+    /\\(.)/gs,
+    (whole, next: string) =>
+      /[ !"#%&',\-:;<=>@_`~]/.test(next) ? `\\x${next.charCodeAt(0).toString(16)}` : whole,
+  );
+  return attempt(() => new RegExp(source, "u")) === null ? null : source;
 }
 
-/** RE2 takes time in proportion to the text, whatever the pattern. Null for what only JavaScript can read. */
-function finderOf(pattern: string): Find | null {
+/** Tells whether a text matches; null for an invalid pattern. RE2 reads the syntax of Java and Go, such as `(?i)`. */
+export function finderOf(pattern: string): ((text: string) => boolean) | null {
+  const source = unicodeSource(pattern);
+  const foreign = source === null ? attempt(() => RE2JS.compile(pattern)) : null;
+  if (foreign !== null) return (text) => foreign.matcher(text).find();
+  const own = source === null ? attempt(() => new RegExp(pattern)) : new RegExp(source, "u");
+  return own === null ? null : (text) => own.test(text);
+}
+
+function attempt<T>(compile: () => T): T | null {
   try {
-    const compiled = RE2JS.compile(pattern);
-    return (text) => compiled.matcher(text).find();
+    return compile();
   } catch {
-    new RegExp(pattern);
     return null;
-  }
-}
-
-export function isPattern(text: string): boolean {
-  try {
-    finderOf(text);
-    return true;
-  } catch {
-    return false;
   }
 }

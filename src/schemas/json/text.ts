@@ -6,6 +6,7 @@ const MAX_QUOTED = 100;
 
 /** The same JSON without white space, in the same order. JSON.parse would move names such as `200` to the front. */
 export function compactJson(text: string): string {
+  if (!/[\s\\]/.test(text)) return text;
   let compact = "";
   for (let from = 0;;) {
     const quote = text.indexOf('"', from);

@@ -7,7 +7,7 @@ import { isFields, setField } from "../../core/exact_json.ts";
 import { SchemaError } from "../schema.ts";
 import { Documents, type Draft, type Place } from "./documents.ts";
 import { type Form, type Group, type Keyword, KEYWORDS, TYPES } from "./keywords.ts";
-import { isPattern } from "./pattern.ts";
+import { finderOf } from "./pattern.ts";
 import { quoted } from "./text.ts";
 
 export type Fields = Readonly<Record<string, unknown>>;
@@ -33,7 +33,7 @@ class Unifier {
   readonly definitions: Subschema[] = [];
   readonly #documents: Documents;
   /** The definitions so far, with their numbers. */
-  readonly #numbers = new Map<unknown, number>();
+  readonly #numbers = new Map<unknown, Map<string, number>>();
   readonly #waiting: { readonly place: Place; readonly path: string }[] = [];
 
   constructor(documents: Documents) {
@@ -47,13 +47,16 @@ class Unifier {
 
   /** The number of a definition. */
   #define(place: Place, path: string): number {
-    const known = this.#numbers.get(place.schema);
+    // Dynamic references lead elsewhere when a schema is reached through other resources.
+    const byScope = this.#numbers.get(place.schema) ?? new Map<string, number>();
+    const scope = String(place.scope);
+    const known = byScope.get(scope);
     if (known !== undefined) return known;
     const number = this.#waiting.push({ place, path }) - 1;
     if (number === MAX_DEFINITIONS) {
       throw new SchemaError(`it refers to more than ${MAX_DEFINITIONS} schemas`);
     }
-    this.#numbers.set(place.schema, number);
+    this.#numbers.set(place.schema, byScope.set(scope, number));
     return number;
   }
 
@@ -61,10 +64,12 @@ class Unifier {
     if (typeof schema === "boolean") return schema;
     if (!isFields(schema)) throw wrong(path, schema, "a schema: an object, true or false");
     const place = this.#documents.placeOf(schema, parent);
-    const reference = schema["$ref"] ?? schema["$dynamicRef"] ?? schema["$recursiveRef"];
+    const keyword = ["$ref", "$dynamicRef", "$recursiveRef"].find((name) => schema[name] !== undefined);
     const unified: Record<string, unknown> = {};
-    if (reference !== undefined) {
-      unified["$ref"] = `#/$defs/${this.#refer(reference, place, path)}`;
+    if (keyword !== undefined) {
+      unified["$ref"] = `#/$defs/${
+        this.#refer(schema[keyword], place, { path, isDynamic: keyword !== "$ref" })
+      }`;
       // Older drafts ignore keywords beside a reference.
       if (place.draft < 2019) {
         return "default" in schema ? { ...unified, default: schema["default"] } : unified;
@@ -82,12 +87,12 @@ class Unifier {
   }
 
   /** The number of the definition that a reference leads to, past all that only refer to the next one. */
-  #refer(reference: unknown, from: Place, path: string): number {
+  #refer(reference: unknown, from: Place, { path, isDynamic }: { path: string; isDynamic: boolean }): number {
     let [next, place] = [reference, from];
     for (let hops = 0; hops < MAX_HOPS; hops++) {
       if (typeof next !== "string") throw wrong(`${path}/$ref`, next, "the URI of a schema");
       try {
-        place = this.#documents.find(next, place);
+        place = this.#documents.find(next, place, { isDynamic: isDynamic && hops === 0 });
       } catch (error) {
         throw error instanceof SchemaError ? new SchemaError(`${path}/$ref: ${error.message}`) : error;
       }
@@ -140,7 +145,7 @@ const PLAIN_FORMS: { readonly [form in Form]?: readonly [(value: unknown) => boo
   text: [isText, "a string"],
   pattern: [isText, "a regular expression"],
   names: [(value) => Array.isArray(value) && value.every(isText), "a list of names"],
-  list: [(value) => Array.isArray(value) && value.length > 0, "a list of values"],
+  list: [Array.isArray, "a list of values"],
   anything: [() => true, "any value"],
 };
 
@@ -149,7 +154,7 @@ function wrong(path: string, value: unknown, wanted: string): SchemaError {
 }
 
 function checkPattern(pattern: string, path: string): void {
-  if (!isPattern(pattern)) throw wrong(path, pattern, "a regular expression");
+  if (finderOf(pattern) === null) throw wrong(path, pattern, "a regular expression");
 }
 
 function mapFields(value: unknown, path: string, map: (value: unknown, name: string) => unknown): Fields {
@@ -186,7 +191,8 @@ function modernized(schema: Fields, draft: Draft): Fields {
   const modern: Record<string, unknown> = Object.fromEntries(known);
   if (draft < 2020 && Array.isArray(schema["items"])) {
     if (schema["items"].length > 0) modern["prefixItems"] = schema["items"];
-    modern["items"] = schema["additionalItems"] ?? true;
+    if ("additionalItems" in schema) modern["items"] = schema["additionalItems"];
+    else delete modern["items"];
     delete modern["additionalItems"];
   }
   if (draft === 4) {

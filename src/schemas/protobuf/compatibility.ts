@@ -7,6 +7,7 @@
 import type { DescField, DescFile, DescMessage, ScalarType } from "@bufbuild/protobuf";
 import {
   Edition,
+  FeatureSet_FieldPresence as Presence,
   FieldDescriptorProto_Label as Label,
   FieldDescriptorProto_Type as Type,
 } from "@bufbuild/protobuf/wkt";
@@ -89,28 +90,23 @@ class Comparison {
     this.messages(path, reader.nestedMessages, writer.nestedMessages);
   }
 
-  /**
-   * A reader keeps one field of a oneof, and a writer may have written others beside it that were outside of a oneof.
-   * Two oneofs may become one, as in Confluent's registry.
-   */
+  /** A reader keeps one field of a oneof, so a writer must not have written two of them together. */
   #oneofs(path: string, { reader, writer, writers }: Messages): void {
     for (const oneof of reader.oneofs) {
       const written = oneof.fields.flatMap(({ number }) => writers.get(number) ?? []);
+      if (new Set(written.map((field) => field.oneof ?? field)).size < 2) continue;
       const moved = written.filter((field) => field.oneof === undefined).length;
-      if (moved === 0 || written.length < 2) continue;
       this.#add(
-        moved === 1 ? "FIELD_MOVED_TO_EXISTING_ONEOF" : "MULTIPLE_FIELDS_MOVED_TO_ONEOF",
+        moved > 1 ? "MULTIPLE_FIELDS_MOVED_TO_ONEOF" : "FIELD_MOVED_TO_EXISTING_ONEOF",
         `${path}/${oneof.name}`,
       );
     }
-    const kept = new Map(reader.oneofs.map(({ name, fields }) => [name, fields]));
-    for (const oneof of writer.oneofs) {
-      const fields = kept.get(oneof.name);
-      if (fields === undefined) continue;
-      const numbers = new Set(fields.map(({ number }) => number));
-      for (const field of oneof.fields) {
-        if (!numbers.has(field.number)) this.#add("ONEOF_FIELD_REMOVED", pathOf(path, field));
-      }
+    const kept = new Set(reader.fields.map(({ number }) => number));
+    for (const { name, fields } of writer.oneofs) {
+      const removed = fields.filter(({ number }) => !kept.has(number));
+      // A oneof may go as a whole, as in Confluent's registry.
+      if (removed.length === fields.length && !reader.oneofs.some((one) => one.name === name)) continue;
+      for (const field of removed) this.#add("ONEOF_FIELD_REMOVED", pathOf(path, field));
     }
   }
 
@@ -191,8 +187,8 @@ function localName({ typeName, file }: DescMessage): string {
   return name === "" ? typeName : typeName.slice(name.length + 1);
 }
 
-function isRequired({ proto }: DescField): boolean {
-  return proto.label === Label.REQUIRED;
+function isRequired({ presence }: DescField): boolean {
+  return presence === Presence.LEGACY_REQUIRED;
 }
 
 /** The label that a field is written with; null for one without. */

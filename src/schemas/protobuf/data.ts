@@ -3,7 +3,7 @@
  * itself.
  */
 
-import { type DescFile, type DescMessage, fromBinary, fromJson, toBinary, toJson } from "@bufbuild/protobuf";
+import { type DescFile, type DescMessage, fromJson, toBinary } from "@bufbuild/protobuf";
 import type { JsonValue, Registry } from "@bufbuild/protobuf";
 import type { DescriptorProto } from "@bufbuild/protobuf/wkt";
 
@@ -11,21 +11,18 @@ import { ByteReader } from "../../core/byte_reader.ts";
 import { ByteWriter } from "../../core/byte_writer.ts";
 import { messageOf } from "../../core/errors.ts";
 import { parseExact, WrittenNumber } from "../../core/exact_json.ts";
+import type { JsonOutput } from "../json_output.ts";
 import { SchemaError } from "../schema.ts";
+import type { Decoder } from "./decode.ts";
 
 /** How many messages an error lists. */
 const MAX_NAMED = 20;
 
-/** The JSON text of a message, in Protobuf's own mapping. `types` has what an Any may hold. */
-export function decodeData(file: DescFile, types: Registry, data: Uint8Array): string {
-  try {
-    const reader = new ByteReader(data);
-    const type = messageAt(file, readPath(reader));
-    const message = fromBinary(type, reader.readView(reader.remaining));
-    return JSON.stringify(toJson(type, message, { registry: types, alwaysEmitImplicit: true }));
-  } catch (error) {
-    throw new SchemaError(`Cannot decode the data: ${messageOf(error)}`);
-  }
+/** Writes the JSON of a record's message. */
+export function decodeData(file: DescFile, decoder: Decoder, data: Uint8Array, output: JsonOutput): void {
+  if (data[0] === 0) return decoder.decode(file.messages[0] ?? messageAt(file, [0]), data, 1, output);
+  const reader = new ByteReader(data);
+  decoder.decode(messageAt(file, readPath(reader)), data, reader.position, output);
 }
 
 /** The full name of the type that a message has. Throws {@link SchemaError}. */
@@ -124,7 +121,11 @@ function messageFor(index: number, messages: readonly DescriptorProto[]): Descri
 function inNumbers(value: unknown): JsonValue {
   if (value instanceof WrittenNumber) {
     const number = Number(value.text);
-    return /^-?\d+$/.test(value.text) && !Number.isSafeInteger(number) ? value.text : number;
+    const digits = /^(-?\d+)(?:\.0+)?$/.exec(value.text)?.[1];
+    return digits !== undefined && !Number.isSafeInteger(number) ? digits : number;
+  }
+  if (Number.isInteger(value) && !Number.isSafeInteger(value) && Math.abs(value as number) <= 2 ** 64) {
+    return String(value);
   }
   if (typeof value === "object" && value !== null) {
     const fields = value as Record<string, unknown>;

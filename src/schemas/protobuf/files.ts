@@ -11,8 +11,6 @@ import { type FileDescriptorProto, FileDescriptorProtoSchema } from "@bufbuild/p
 
 import { fromBase64 } from "../../core/base64.ts";
 import { messageOf } from "../../core/errors.ts";
-import { sum } from "../../core/lists.ts";
-import type { PlainSteps } from "../../core/steps.ts";
 import { SchemaError } from "../schema.ts";
 import { builtInFiles, builtInTexts } from "./built_in.ts";
 import { checkFile } from "./check.ts";
@@ -23,8 +21,6 @@ import { printFile } from "./print.ts";
 
 /** The name of a schema that is not imported. */
 const MAIN = "default";
-/** How many ways may lead from a schema and its imports to other files: the library that links them follows each. */
-const MAX_PATHS = 200_000;
 /** No text of a .proto file does without other characters. */
 const BASE64 = /^[A-Za-z\d+/]{4}[A-Za-z\d+/\s]*(?:=+\s*)?$/;
 
@@ -32,10 +28,11 @@ export interface LinkedFile {
   readonly canonical: string;
   /** Its `proto` has whole names of types, and options both as they were written and as what they mean. */
   readonly descriptor: DescFile;
+  readonly flaw: string | null;
 }
 
 /** Parses a schema, a text or the base64 of a descriptor, and all that it imports. Throws {@link SchemaError}. */
-export function linkFile(text: string, references: ReadonlyMap<string, string>): PlainSteps<LinkedFile> {
+export function linkFile(text: string, references: ReadonlyMap<string, string>): LinkedFile {
   return new Files(references).link(MAIN, text);
 }
 
@@ -44,61 +41,55 @@ class Files {
   readonly #files = new Map<string, DescFile>();
   /** Files whose imports are being looked up. */
   readonly #open: string[] = [];
-  /** How many ways lead from each file to others. */
-  readonly #paths = new Map<DescFile, number>();
-  #allPaths = 0;
+  /** Imports that are none of the references. Registries accept them when only options need them. */
+  readonly #missing: string[] = [];
 
   constructor(references: ReadonlyMap<string, string>) {
     this.#references = references;
   }
 
-  *link(name: string, text: string): PlainSteps<LinkedFile> {
+  link(name: string, text: string): LinkedFile {
     this.#open.push(name);
-    const file = yield* parseFile(BASE64.test(text) ? yield* this.#textOf(text) : text);
+    const file = parseFile(BASE64.test(text) ? this.#textOf(text) : text);
     file.name = name;
-    yield;
     const canonical = printFile(file);
-    const imports = yield* this.#imports(file);
-    const paths = sum(imports.map((imported) => 1 + (this.#paths.get(imported) ?? 0)));
-    this.#allPaths += paths;
-    if (this.#allPaths > MAX_PATHS) {
-      throw new SchemaError("its imports lead to the same files in too many ways");
+    const imports = this.#imports(file);
+    try {
+      resolveNames(file, imports);
+    } catch (error) {
+      throw this.#flaw === null ? error : new SchemaError(`${this.#flaw}; ${messageOf(error)}`);
     }
-    resolveNames(file, imports);
-    yield;
     checkFile(file);
     interpretOptions(file, registryOf(...imports));
-    yield;
     const descriptor = linked(file, imports);
     this.#open.pop();
     this.#files.set(name, descriptor);
-    this.#paths.set(descriptor, paths);
-    return { canonical, descriptor };
+    return { canonical, descriptor, flaw: this.#flaw };
   }
 
-  *#imports({ dependency }: FileDescriptorProto): PlainSteps<DescFile[]> {
-    const files: DescFile[] = [];
-    for (const name of dependency) {
-      yield;
-      files.push(this.#files.get(name) ?? builtInFiles.get(name) ?? (yield* this.#import(name)));
-    }
-    return files;
+  get #flaw(): string | null {
+    const [name] = this.#missing;
+    return name === undefined ? null : `it imports "${name}", which is none of its references`;
   }
 
-  *#import(name: string): PlainSteps<DescFile> {
+  #imports({ dependency }: FileDescriptorProto): DescFile[] {
+    return dependency.map((name) => this.#files.get(name) ?? builtInFiles.get(name) ?? this.#import(name));
+  }
+
+  #import(name: string): DescFile {
     const text = this.#references.get(name) ?? builtInTexts.get(name);
-    if (text === undefined) throw new SchemaError(`it imports "${name}", which is none of its references`);
+    if (text === undefined) this.#missing.push(name);
     if (this.#open.includes(name)) throw new SchemaError(`"${name}" imports itself`);
-    return (yield* this.link(name, text)).descriptor;
+    return this.link(name, text ?? "").descriptor;
   }
 
   /** The text of a schema that is sent as the base64 of its descriptor. */
-  *#textOf(base64: string): PlainSteps<string> {
+  #textOf(base64: string): string {
     const bytes = fromBase64(base64);
     if (bytes === null) throw new SchemaError("it is neither the text of a .proto file nor base64");
     try {
       const file = fromBinary(FileDescriptorProtoSchema, bytes);
-      const imports = yield* this.#imports(file);
+      const imports = this.#imports(file);
       writeOptions(file, registryOf(...imports, linked(file, imports)));
       return printFile(file);
     } catch (error) {

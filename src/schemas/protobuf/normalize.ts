@@ -11,7 +11,6 @@ import {
 } from "@bufbuild/protobuf/wkt";
 
 import { compareTexts } from "../../core/lists.ts";
-import { finish } from "../../core/steps.ts";
 import { holdersIn } from "./options.ts";
 import { parseFile } from "./parser.ts";
 import { printFile } from "./print.ts";
@@ -33,7 +32,7 @@ export function normalize(resolved: FileDescriptorProto): FileDescriptorProto {
 
 /** The canonical text of a schema without custom options, which are extensions, and without extensions of its own. */
 export function withoutExtensions(canonical: string): string {
-  const file = finish(parseFile(canonical));
+  const file = parseFile(canonical);
   for (const { of: { options } } of holdersIn(file)) {
     if (options === undefined) continue;
     options.uninterpretedOption = options.uninterpretedOption.filter(({ name }) => !name[0]!.isExtension);

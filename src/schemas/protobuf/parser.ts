@@ -33,7 +33,6 @@ import {
   type UninterpretedOption,
 } from "@bufbuild/protobuf/wkt";
 
-import { finish, type PlainSteps } from "../../core/steps.ts";
 import { type FieldPlace, MAX_ENUM_END, MAX_FIELD_END, parseField } from "./field_parser.ts";
 import { MAX_DEPTH, parseOption, parseOptions, setOptions } from "./option_parser.ts";
 import { Tokens, unescapeString } from "./tokens.ts";
@@ -45,7 +44,7 @@ import { Tokens, unescapeString } from "./tokens.ts";
 const MAX_TYPES = 5_000;
 
 /** Throws {@link SchemaError}. */
-export function parseFile(text: string): PlainSteps<FileDescriptorProto> {
+export function parseFile(text: string): FileDescriptorProto {
   return new Parser(new Tokens(text)).file();
 }
 
@@ -58,7 +57,7 @@ class Parser {
     this.#tokens = tokens;
   }
 
-  *file(): PlainSteps<FileDescriptorProto> {
+  file(): FileDescriptorProto {
     const tokens = this.#tokens;
     const file = this.#file;
     const options: UninterpretedOption[] = [];
@@ -75,12 +74,11 @@ class Parser {
       tokens.expect(";");
     }
     while (!tokens.isNextKind("end")) {
-      yield;
       if (tokens.accept(";")) continue;
       else if (tokens.accept("import")) this.#import();
       else if (tokens.accept("package")) file.package = this.#endOf(tokens.path("the name of a package"));
       else if (tokens.accept("option")) options.push(this.#endOf(parseOption(tokens)));
-      else if (tokens.accept("message")) file.messageType.push(yield* this.#message(0));
+      else if (tokens.accept("message")) file.messageType.push(this.#message(0));
       else if (tokens.accept("enum")) file.enumType.push(this.#enum());
       else if (tokens.accept("service")) file.service.push(this.#service());
       else if (tokens.accept("extend")) {
@@ -117,15 +115,15 @@ class Parser {
   }
 
   /** Parses a message, after the word `message`. */
-  *#message(depth: number): PlainSteps<DescriptorProto> {
+  #message(depth: number): DescriptorProto {
     const message = create(DescriptorProtoSchema, {
       name: this.#tokens.take("name", "the name of a message"),
     });
-    yield* this.#messageBody(message, depth);
+    this.#messageBody(message, depth);
     return message;
   }
 
-  *#messageBody(message: DescriptorProto, depth: number): PlainSteps<void> {
+  #messageBody(message: DescriptorProto, depth: number): void {
     const tokens = this.#tokens;
     this.#countType();
     if (depth > MAX_DEPTH) tokens.fail(`at most ${MAX_DEPTH} levels of messages`);
@@ -134,10 +132,9 @@ class Parser {
     const place = { fields: message.field, messages: [] as DescriptorProto[] };
     tokens.expect("{");
     while (!tokens.accept("}")) {
-      yield;
       if (tokens.accept(";")) continue;
       else if (tokens.accept("option")) options.push(this.#endOf(parseOption(tokens)));
-      else if (tokens.accept("message")) message.nestedType.push(yield* this.#message(depth + 1));
+      else if (tokens.accept("message")) message.nestedType.push(this.#message(depth + 1));
       else if (tokens.accept("enum")) message.enumType.push(this.#enum());
       else if (tokens.accept("extend")) {
         this.#extend({ fields: message.extension, messages: place.messages }, depth);
@@ -166,7 +163,7 @@ class Parser {
     parseField(this.#tokens, {
       ...place,
       syntax: this.#file.syntax,
-      group: (message) => finish(this.#messageBody(message, depth + 1)),
+      group: (message) => this.#messageBody(message, depth + 1),
     });
   }
 

@@ -4,25 +4,20 @@ import { type Registry, toBinary } from "@bufbuild/protobuf";
 import { FileDescriptorProtoSchema } from "@bufbuild/protobuf/wkt";
 
 import { toBase64 } from "../../core/base64.ts";
-import { finish, type PlainSteps } from "../../core/steps.ts";
+import { decodeText, type JsonOutput } from "../json_output.ts";
 import type { Incompatibility, ParseSchema, Schema } from "../schema.ts";
 import type { EditTags } from "../tags.ts";
 import { incompatibilities } from "./compatibility.ts";
 import { decodeData, encodeData, findMessage, firstMessage, typeNameIn } from "./data.ts";
+import { Decoder } from "./decode.ts";
 import { type LinkedFile, linkFile, typesOf } from "./files.ts";
 import { normalize, withoutExtensions } from "./normalize.ts";
 import { withMeaning } from "./options.ts";
 import { printFile } from "./print.ts";
 import { editTags } from "./tags.ts";
 
-function* parseInSteps(text: string, references: ReadonlyMap<string, string>): PlainSteps<Schema> {
-  return new ProtobufSchema(yield* linkFile(text, references));
-}
-
-export const parseProtobuf: ParseSchema = Object.assign(
-  (text: string, references: ReadonlyMap<string, string>) => finish(parseInSteps(text, references)),
-  { inSteps: parseInSteps },
-);
+export const parseProtobuf: ParseSchema = (text, references) =>
+  new ProtobufSchema(linkFile(text, references));
 
 class ProtobufSchema implements Schema {
   readonly type = "PROTOBUF";
@@ -30,6 +25,7 @@ class ProtobufSchema implements Schema {
   readonly recordName: string | null;
   readonly #file: LinkedFile;
   #types: Registry | null = null;
+  #decoder: Decoder | null = null;
 
   constructor(file: LinkedFile) {
     this.#file = file;
@@ -39,6 +35,10 @@ class ProtobufSchema implements Schema {
 
   get fieldNames(): readonly string[] {
     return this.#file.descriptor.messages[0]?.fields.map(({ name }) => name) ?? [];
+  }
+
+  get flaw(): string | null {
+    return this.#file.flaw;
   }
 
   get normalized(): string {
@@ -70,7 +70,11 @@ class ProtobufSchema implements Schema {
   }
 
   decode(data: Uint8Array): string {
-    return decodeData(this.#file.descriptor, this.#allTypes(), data);
+    return decodeText(this, data);
+  }
+
+  writeJson(data: Uint8Array, output: JsonOutput): void {
+    decodeData(this.#file.descriptor, this.#decoder ??= new Decoder(this.#allTypes()), data, output);
   }
 
   encode(json: string): Uint8Array {

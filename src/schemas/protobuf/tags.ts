@@ -10,7 +10,6 @@ import {
   UninterpretedOptionSchema,
 } from "@bufbuild/protobuf/wkt";
 
-import { finish } from "../../core/steps.ts";
 import type { EditTags, EntityName } from "../tags.ts";
 import { inScope } from "./names.ts";
 import { indent } from "./option_parser.ts";
@@ -20,7 +19,7 @@ import { escapeString, unescapeString } from "./tokens.ts";
 
 /** The canonical text of a schema after `edit` has seen its messages and fields. Paths are without the package. */
 export function editTags(canonical: string, edit: EditTags): string {
-  const file = finish(parseFile(canonical));
+  const file = parseFile(canonical);
   for (const message of file.messageType) visit(message, "", edit);
   return printFile(file);
 }

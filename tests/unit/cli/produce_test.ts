@@ -16,7 +16,7 @@ import { FakeTransactions } from "../client/fake_transactions.ts";
 import { FakeProcess, type FakeProcessOptions, platformWith, type Ran, runProgram } from "./fake_process.ts";
 import { until } from "../../harness/eventually.ts";
 
-const text = (bytes: Uint8Array | null) => bytes === null ? null : new TextDecoder().decode(bytes);
+const text = (bytes: unknown) => bytes === null ? null : new TextDecoder().decode(bytes as Uint8Array);
 
 /** The lines of `bytes` when they come in parts of `partBytes`. */
 async function linesOf(

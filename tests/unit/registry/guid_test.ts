@@ -1,5 +1,7 @@
 import assert from "node:assert/strict";
 import { createHash } from "node:crypto";
+import { javaUuid } from "../../../src/core/uuid.ts";
+import { RegistryState } from "../../../src/registry/state.ts";
 import { guidOf } from "../../../src/registry/guid.ts";
 import { decodeRecord, encodeRecord, type StoredSchema } from "../../../src/registry/records.ts";
 
@@ -49,4 +51,21 @@ Deno.test("a schema keeps the GUID that another registry has given it", () => {
   const read = decodeRecord(record!.key, record!.value);
   assert.ok(read?.type === "SCHEMA" && read.value !== null);
   assert.equal(guidOf(read.value), guid);
+});
+
+Deno.test("the version of a reference is hashed as four bytes, and the GUID of Sluice 0.1.0 still finds the schema", () => {
+  const value = {
+    ...schema,
+    references: [{ name: "N", subject: "s", version: 12 }],
+    metadata: { properties: { 9: "a", 10: "b" } },
+  };
+  const [present, former] = ['"string"Ns\0\0\0\x0c\x0110b9a', '"string"Ns12\x019a10b'].map((text) =>
+    javaUuid(Uint8Array.fromHex(md5(text)))
+  );
+  assert.equal(guidOf(value), present);
+  const state = new RegistryState();
+  state.apply({ type: "SCHEMA", subject: "a", version: 1, value });
+  assert.deepEqual([state.byGuid(present!), state.byGuid(former!)], [[value], [value]]);
+  state.apply({ type: "SCHEMA", subject: "a", version: 1, value: null });
+  assert.deepEqual([state.byGuid(present!), state.byGuid(former!)], [[], []]);
 });

@@ -10,6 +10,8 @@ import {
 import type { SentSchema } from "../../../src/registry/sent.ts";
 import { Registry } from "../../../src/registry/registry.ts";
 import { RegistryState } from "../../../src/registry/state.ts";
+import { silentLogger } from "../../../src/core/logger.ts";
+import { fenceInProcess } from "./fence_in_process.ts";
 import { parsePlain } from "./plain_schema.ts";
 
 /** Stands for the topic: what is written counts at once. */
@@ -60,7 +62,8 @@ export function memoryRegistry(): { registry: Registry; topic: MemoryTopic } {
     topic,
     loop: { clock: { monotonicMs: () => 0 }, timers },
     random: { next: () => 0, below: () => 0, bytes: (length) => new Uint8Array(length) },
-    parserOf: () => Promise.resolve(parsePlain),
+    fence: fenceInProcess(() => Promise.resolve(parsePlain)),
+    logger: silentLogger,
     defaultLevel: "BACKWARD",
     isStrict: false,
   });

@@ -38,6 +38,10 @@ class PlainSchema implements Schema {
     throw new SchemaError("there is no data");
   }
 
+  writeJson(): void {
+    throw new SchemaError("there is no data");
+  }
+
   encode(): Uint8Array {
     throw new SchemaError("there is no data");
   }

@@ -1,28 +1,43 @@
 /** The records of the topic `_schemas`, which other programs may write, too. */
 
 import assert from "node:assert/strict";
-import { encodeUtf8 } from "../../../src/core/bytes.ts";
-import { decodeRecord } from "../../../src/registry/records.ts";
+import { encodeUtf8, textOf } from "../../../src/core/bytes.ts";
+import { guidOf } from "../../../src/registry/guid.ts";
+import { decodeRecord, encodeRecord } from "../../../src/registry/records.ts";
+import { RegistryState } from "../../../src/registry/state.ts";
 
 const decode = (key: unknown, value: unknown) =>
   decodeRecord(encodeUtf8(JSON.stringify(key)), encodeUtf8(JSON.stringify(value)));
 
-Deno.test("registry: records of _schemas that would break the state are skipped", () => {
-  const key = { keytype: "SCHEMA", subject: "a", version: 1, magic: 1 };
-  const value = { id: 1, schema: '"int"', references: null, ruleSet: { domainRules: null }, metadata: null };
-  assert.notEqual(decode(key, value), null);
+const key = { keytype: "SCHEMA", subject: "a", version: 1, magic: 1 };
+const value = { id: 7, schema: '"int"', references: null, ruleSet: { domainRules: null }, metadata: null };
+
+Deno.test("registry: a schema with fields that are unknown or odd is kept, and written again with them", () => {
   for (
-    const odd of [
-      { references: {} },
-      { references: [null] },
-      { references: [{ name: "b", subject: 5, version: 1 }] },
-      { ruleSet: { domainRules: [null] } },
-      { ruleSet: { domainRules: 5 } },
-      { metadata: "text" },
-      { schema: null },
-    ]
-  ) assert.equal(decode(key, { ...value, ...odd }), null, JSON.stringify(odd));
-  assert.equal(decode({ ...key, subject: 5 }, value), null);
+    const odd of [{ ruleSet: { domainRules: [{ name: "r", later: 1 }], enableAt: "CLIENT" } }, {
+      ruleSet: { domainRules: [null] },
+    }, { later: { a: 1 } }]
+  ) {
+    const record = decode(key, { ...value, ...odd });
+    assert.ok(record?.type === "SCHEMA" && record.value !== null);
+    assert.match(guidOf(record.value), /^[\da-f-]{36}$/);
+    assert.partialDeepStrictEqual(JSON.parse(textOf(encodeRecord(record)[0]!.value!)!), odd);
+  }
+});
+
+Deno.test("registry: the id of a schema that cannot be served is never given again", () => {
+  for (
+    const odd of [{ references: {} }, { references: [{ name: "b", subject: 5, version: 1 }] }, {
+      schema: null,
+    }, { id: "7" }]
+  ) {
+    const state = new RegistryState();
+    state.apply(decode(key, { ...value, ...odd })!);
+    assert.deepEqual([state.byId(7), state.maxId(".")], [[], 7], JSON.stringify(odd));
+  }
+});
+
+Deno.test("registry: settings that would break the state are skipped", () => {
   assert.equal(decode({ keytype: "CONFIG", subject: null, magic: 0 }, "FULL"), null);
   assert.equal(decode({ keytype: "MODE", subject: "a", magic: 0 }, ["IMPORT"]), null);
 });

@@ -68,7 +68,7 @@ Deno.test("verdicts: Protobuf", async () => {
     [
       message("oneof o { string a = 1; } oneof p { int32 b = 2; }"),
       message("oneof o { string a = 1; int32 b = 2; }"),
-      "backward",
+      "forward",
     ],
     [
       message("map<string, int32> a = 1;"),

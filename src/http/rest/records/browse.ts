@@ -27,7 +27,7 @@ import {
   withDefault,
 } from "../schema.ts";
 import { freshTopic } from "../topics/describe.ts";
-import { FETCH_BYTES, isolationParam, valueFormat } from "./consume.ts";
+import { FETCH_BYTES, isolationParam, viewParams } from "./consume.ts";
 import { partitionList } from "./partition_list.ts";
 import { type RecordJson, storedRecord } from "./record_json.ts";
 import type { RecordView } from "./record_view.ts";
@@ -58,7 +58,7 @@ const query = {
     100_000,
   ),
   continuation: optional(string({ description: "Where an earlier answer left off.", maxLength: 32_768 })),
-  format: valueFormat,
+  ...viewParams,
   isolation: isolationParam,
 };
 type Query = ShapeOf<typeof query>;
@@ -94,7 +94,7 @@ export const browseRoute = route({
       : rangesOf(query.continuation);
     const search = new Search(reading, topic, {
       ...query,
-      view: rest.viewFor(sender, query.format),
+      view: rest.viewFor(sender, query),
       test: testOf(query),
       endMs: http.clock.monotonicMs() + MAX_SCAN_MS,
     });

@@ -13,7 +13,8 @@ import { FREE_BYTES } from "../../load.ts";
 import { partitionIndex, positionOr, topicName } from "../params.ts";
 import { route } from "../route.ts";
 import type { RestContext } from "../context.ts";
-import { integer, list, oneOf, string, struct, withDefault } from "../schema.ts";
+import { integer, list, oneOf, optional, string, struct, withDefault } from "../schema.ts";
+import { PLAIN_TYPES } from "../../../registry/plain_types.ts";
 import { valueFormats } from "./json_values.ts";
 import { type RecordJson, storedRecord } from "./record_json.ts";
 import type { RecordView } from "./record_view.ts";
@@ -23,7 +24,7 @@ export const FETCH_BYTES = 262_144;
 /** The most bytes of records in one answer. */
 const MAX_ANSWER_BYTES = 4_194_304;
 
-export const valueFormat = withDefault(
+const valueFormat = withDefault(
   oneOf(valueFormats, {
     description:
       "How keys and values are shown: `text` where they are UTF-8 and base64 otherwise, `json` parsed " +
@@ -31,6 +32,16 @@ export const valueFormat = withDefault(
   }),
   "text",
 );
+
+const readAs = (what: string) =>
+  optional(
+    oneOf(PLAIN_TYPES, {
+      description: `Decodes ${what} without a schema, as Java's serializers write this type.`,
+    }),
+  );
+
+/** The parameters that say how records are shown. */
+export const viewParams = { format: valueFormat, keyAs: readAs("keys"), valueAs: readAs("values") };
 
 export const isolationParam = withDefault(
   oneOf(["read_uncommitted", "read_committed"], {
@@ -72,7 +83,7 @@ export const consumeRoute = route({
       }),
       0,
     ),
-    format: valueFormat,
+    ...viewParams,
     isolation: isolationParam,
   },
   success: {
@@ -88,8 +99,8 @@ export const consumeRoute = route({
     }),
   },
   problems: [404, 422],
-  async handle({ params, query: { offset, timeout, limit, format, isolation }, sender }, rest) {
-    const wish = { limit, isolation, view: rest.viewFor(sender, format) };
+  async handle({ params, query: { offset, timeout, limit, isolation, ...choice }, sender }, rest) {
+    const wish = { limit, isolation, view: rest.viewFor(sender, choice) };
     const place = { topic: params.topic, partition: params.partition };
     const point = await startingPoint(rest.reading, place, offset, isolation);
     const { startOffset, endOffset } = point;

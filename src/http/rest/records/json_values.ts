@@ -3,11 +3,16 @@
  * its UTF-8 bytes, any other value for its JSON text; bytes that are no text are base64 in another field.
  */
 
+import { isUtf8 } from "node:buffer";
+import { CHUNK_BYTES, LongString } from "../../json.ts";
 import type { Json } from "../schema.ts";
 import { InvalidValue } from "../schema.ts";
 import { parseExact, printExact } from "../../../core/exact_json.ts";
 import { fromBase64, toBase64 } from "../../../core/base64.ts";
 import { encodeUtf8, textOf } from "../../../core/bytes.ts";
+
+/** Parsing more as JSON would keep the broker busy for too long. */
+const MAX_PARSED_BYTES = 4_194_304;
 
 /** How bytes are shown: as text where they are UTF-8, as JSON where they are that too, or always as base64. */
 export const valueFormats = ["text", "json", "base64"] as const;
@@ -46,6 +51,15 @@ export function shownBytes(
   format: ValueFormat,
 ): { readonly [field: string]: Json } {
   if (bytes === null) return { [name]: null };
+  if (bytes.length > (format === "json" ? MAX_PARSED_BYTES : CHUNK_BYTES)) {
+    const isBase64 = format === "base64" || !isUtf8(bytes);
+    const problem = format === "json" && !isBase64 &&
+      { [`${name}Problem`]: `it is shown as text, because it has more than ${MAX_PARSED_BYTES} bytes` };
+    return {
+      [isBase64 ? `${name}Base64` : name]: new LongString(bytes, { isBase64 }) as unknown as Json,
+      ...problem,
+    };
+  }
   const text = format === "base64" ? null : textOf(bytes);
   if (text === null) return { [`${name}Base64`]: toBase64(bytes) };
   return { [name]: format === "json" ? jsonOf(text) : text };

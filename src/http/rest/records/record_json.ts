@@ -62,6 +62,8 @@ export const newRecord = named(
     timestamp: optional(nullable(timestamp)),
     topic: optional(string({ description: READ_ONLY })),
     offset: optional(integer({ description: READ_ONLY })),
+    keyProblem: optional(string({ description: READ_ONLY })),
+    valueProblem: optional(string({ description: READ_ONLY })),
     decodedKey: optional(anyJson({ description: `${READ_ONLY} The key is then stored as it is beside it.` })),
     decodedValue: optional(
       anyJson({ description: `${READ_ONLY} The value is then stored as it is beside it.` }),
@@ -115,6 +117,12 @@ const usedSchema = named(
 );
 const decoded = (what: string) =>
   optional(anyJson({ description: `What the schema makes of the ${what}; left out where it has none.` }));
+const problem = (what: string) =>
+  optional(
+    string({
+      description: `Why the ${what} is not decoded although it names a schema, or what is odd in it.`,
+    }),
+  );
 
 /** A record that was stored. */
 export const storedRecord = named(
@@ -133,13 +141,15 @@ export const storedRecord = named(
     keySchema: optional(usedSchema),
     decodedValue: decoded("value"),
     valueSchema: optional(usedSchema),
+    keyProblem: problem("key"),
+    valueProblem: problem("value"),
   }),
 );
 
 /** A stored record as JSON. */
 export type RecordJson = Infer<typeof storedRecord>;
 
-/** A record for JSON, with copies of its bytes, because the record may be valid only briefly. */
+/** A record for `jsonPieceSteps`. It keeps views of long keys and values. */
 export function recordJson(
   record: FetchedRecord,
   { topic, partition }: TopicPartition,

@@ -5,22 +5,22 @@
 
 import type { FetchedRecords } from "../../../client/consumer/fetched.ts";
 import type { TopicPartition } from "../../../client/leaders.ts";
-import { parseExact } from "../../../core/exact_json.ts";
 import type { Loop } from "../../../core/runner.ts";
+import type { FoundSchema } from "../../../registry/found_schemas.ts";
+import type { PlainType } from "../../../registry/plain_types.ts";
 import {
   type Decoded,
-  type FoundSchema,
+  decodedFields,
   type ReadableRecord,
   ReadableRecords,
 } from "../../../registry/readable_records.ts";
 import type { StoredSchema } from "../../../registry/records.ts";
-import { schemaNamed } from "../../../registry/schema_named.ts";
+import { findNamed, versionsLike } from "../../../registry/schema_named.ts";
 import { contextOf, subjectText } from "../../../registry/subjects.ts";
 import type { RecordPart } from "../../../schemas/wire_format.ts";
 import { maySee } from "../../registry/rights.ts";
 import type { HttpContext } from "../../context.ts";
 import type { Sender } from "../../sender.ts";
-import type { Json } from "../schema.ts";
 import type { ValueFormat } from "./json_values.ts";
 import { type RecordJson, recordJson } from "./record_json.ts";
 
@@ -28,6 +28,10 @@ import { type RecordJson, recordJson } from "./record_json.ts";
 const TIMEOUT_MS = 2_000;
 /** The most characters of decoded records in one answer, because a few bytes can stand for very many. */
 const MAX_DECODED_LENGTH = 4_194_304;
+/** The same for the bytes of keys and values, which compression may have made small. */
+const MAX_STORED_BYTES = 16_777_216;
+/** The largest JSON of one key or value. */
+const MAX_JSON_BYTES = 16_777_216;
 
 /** A schema of this node's registry. */
 export interface KnownSchema extends FoundSchema {
@@ -44,33 +48,35 @@ export function readableRecords(
     clock: http.clock,
     timers: http.timers,
     timeoutMs: TIMEOUT_MS,
-    async find(name, topic) {
+    maxJsonBytes: MAX_JSON_BYTES,
+    async find(name, { topic }) {
       const registry = await http.registry();
-      const stored = schemaNamed(name, topic, registry.known.state) ??
-        schemaNamed(name, topic, (await registry.newest()).state);
+      const stored = await findNamed(name, topic, registry);
       if (stored === undefined) return null;
       const { schemas, state } = registry.known;
-      return {
-        stored,
-        parsed: await schemas.stored(stored, state),
-        // Ids start again when the topic of the schemas is deleted.
-        versions: () =>
-          registry.known.state.byId(stored.id, contextOf(stored.subject))
-            .filter(({ schema }) => schema === stored.schema),
-      };
+      const versions = () => versionsLike(stored, registry.known.state);
+      const subjects = () => versions().map(({ subject }) => subject);
+      return { id: stored.id, stored, schema: schemas.stored(stored, state), versions, subjects };
     },
   });
 }
 
-export interface ViewOptions {
+/** How a request wants records shown. */
+export interface ViewChoice {
+  readonly format: ValueFormat;
+  readonly keyAs?: PlainType | undefined;
+  readonly valueAs?: PlainType | undefined;
+}
+
+export interface ViewOptions extends ViewChoice {
   readonly readable: ReadableRecords<KnownSchema>;
   readonly sender: Sender;
-  readonly format: ValueFormat;
 }
 
 export class RecordView {
   readonly #options: ViewOptions;
   #decodedLength = 0;
+  #storedBytes = 0;
 
   constructor(options: ViewOptions) {
     this.#options = options;
@@ -78,12 +84,12 @@ export class RecordView {
 
   /** Whether the decoded records have reached the limit, so that the rest has to wait for the next answer. */
   get isFull(): boolean {
-    return this.#decodedLength >= MAX_DECODED_LENGTH;
+    return this.#decodedLength >= MAX_DECODED_LENGTH || this.#storedBytes >= MAX_STORED_BYTES;
   }
 
   /** Starts another answer. */
   restart(): void {
-    this.#decodedLength = 0;
+    this.#decodedLength = this.#storedBytes = 0;
   }
 
   /** Calls `visit` for each record while it returns true. `what` is the name of the work in metrics. */
@@ -92,33 +98,40 @@ export class RecordView {
     visit: (record: ReadableRecord<KnownSchema>) => boolean,
     work: { readonly loop: Loop; readonly what: string },
   ): Promise<void> {
-    const { format, readable } = this.#options;
-    if (format === "base64") return await fetched.forEachInSlices(visit, work);
-    await readable.forEach(fetched, visit, {
+    const { format, readable, keyAs, valueAs } = this.#options;
+    if (format === "base64" && (keyAs ?? valueAs) === undefined) {
+      return await fetched.forEachInSlices(visit, work);
+    }
+    await readable.forEach(fetched, (record) => {
+      const goesOn = visit(record);
+      // The next record may take as long.
+      if (record.decodedKey?.isAtLimit || record.decodedValue?.isAtLimit) this.#decodedLength = Infinity;
+      return goesOn;
+    }, {
       walk: (visitEach) => fetched.forEachInSlices(visitEach, work),
       maySee: (schema) => this.#versionsOf(schema).length > 0,
+      readAs: { key: keyAs, value: valueAs },
     });
   }
 
-  /** A record for JSON, with copies of its bytes, because the record may be valid only briefly. */
+  /** A record for `jsonPieceSteps`. */
   jsonOf(record: ReadableRecord<KnownSchema>, place: TopicPartition): RecordJson {
-    const { decodedKey, decodedValue } = record;
+    this.#storedBytes += (record.key?.length ?? 0) + (record.value?.length ?? 0);
     return {
       ...recordJson(record, place, this.#options.format),
-      ...(decodedKey === undefined ? {} : {
-        decodedKey: this.#parsed(decodedKey),
-        keySchema: this.#schemaJson(decodedKey.schema, place.topic, "key"),
-      }),
-      ...(decodedValue === undefined ? {} : {
-        decodedValue: this.#parsed(decodedValue),
-        valueSchema: this.#schemaJson(decodedValue.schema, place.topic, "value"),
-      }),
+      ...this.#fieldsOf(record.decodedKey, place.topic, "key"),
+      ...this.#fieldsOf(record.decodedValue, place.topic, "value"),
     };
   }
 
-  #parsed({ json }: Decoded): Json {
-    this.#decodedLength += json.length;
-    return parseExact(json) as Json;
+  #fieldsOf(decoded: Decoded<KnownSchema> | undefined, topic: string, part: RecordPart): object | undefined {
+    if (!decoded?.json) return decodedFields(part, decoded);
+    this.#decodedLength += decoded.json.length;
+    const { schema } = decoded;
+    return {
+      ...decodedFields(part, decoded),
+      ...schema && { [`${part}Schema`]: this.#schemaJson(schema, topic, part) },
+    };
   }
 
   /** The schema as a version of the topic's own subject, or else of another one that the sender may see. */
@@ -126,7 +139,7 @@ export class RecordView {
     const { id, schemaType, subject } = schema.stored;
     const own = subjectText({ context: contextOf(subject), name: `${topic}-${part}` });
     const versions = this.#versionsOf(schema);
-    const shown = versions.findLast((one) => one.subject === own) ?? versions[0]!;
+    const shown = versions.findLast((one) => one.subject === own) ?? versions[0] ?? schema.stored;
     return { type: schemaType, id, subject: shown.subject, version: shown.version };
   }
 

@@ -1,29 +1,23 @@
 /** Writes keys and values with the schemas that a request names for them. */
 
 import { printExact } from "../../../core/exact_json.ts";
+import { runSteps } from "../../../core/runner.ts";
+import { type Steps, waitFor } from "../../../core/steps.ts";
 import { refusals, RegistryError } from "../../../registry/errors.ts";
+import { checkWriter, encoded, type Unwritten, type Writer } from "../../../registry/fence/record_encoder.ts";
 import type { StoredSchema } from "../../../registry/records.ts";
 import { register } from "../../../registry/register.ts";
 import type { Registry } from "../../../registry/registry.ts";
+import { plainSchema } from "../../../registry/sent.ts";
 import type { RegistryState } from "../../../registry/state.ts";
 import { contextOf, isValidSubject, parseSubject, subjectText } from "../../../registry/subjects.ts";
 import { SCHEMA_TYPES, SchemaError } from "../../../schemas/schema.ts";
-import { type Encode, encoderOf, type RecordPart, SCHEMA_HEADERS } from "../../../schemas/wire_format.ts";
+import { type RecordPart, SCHEMA_HEADERS } from "../../../schemas/wire_format.ts";
 import { demandChange, maySee } from "../../registry/rights.ts";
 import type { Sender } from "../../sender.ts";
 import type { RestContext } from "../context.ts";
 import { Problem } from "../problem.ts";
-import {
-  type Infer,
-  integer,
-  InvalidValue,
-  type Json,
-  named,
-  oneOf,
-  optional,
-  string,
-  struct,
-} from "../schema.ts";
+import { type Infer, integer, InvalidValue, named, oneOf, optional, string, struct } from "../schema.ts";
 import type { NewRecord, ReadyRecord } from "./record_json.ts";
 
 /** How many different schemas the records of one request may name. */
@@ -74,33 +68,64 @@ function choiceOf(record: NewRecord, part: RecordPart): SchemaChoice | undefined
 }
 
 async function openWriter(records: readonly NewRecord[], to: Destination): Promise<Write> {
-  const encoders = { key: new Map<SchemaChoice, Encode>(), value: new Map<SchemaChoice, Encode>() };
-  /** Records of a body share schemas that have the same text. */
-  const byText = new Map<string, Encode>();
-  for (const record of records) {
-    for (const part of PARTS) {
-      const choice = choiceOf(record, part);
-      if (choice === undefined || encoders[part].has(choice)) continue;
-      const text = `${part} ${JSON.stringify(choice)}`;
-      if (byText.size === MAX_SCHEMAS && !byText.has(text)) {
-        throw new Problem(413, `the records name too many schemas; wanted at most ${MAX_SCHEMAS}`);
-      }
-      const encode = byText.get(text) ?? await findEncoder(choice, part, to);
-      byText.set(text, encode);
-      encoders[part].set(choice, encode);
+  const parts = await runSteps(partsOf(records, to), { loop: to.rest.http, what: "reading records" });
+  const results = {
+    key: new Map<NewRecord, Uint8Array | SchemaError>(),
+    value: new Map<NewRecord, Uint8Array | SchemaError>(),
+  };
+  let done = 0;
+  for await (const some of encoded(parts, `writing ${to.topic}`)) {
+    for (const result of some) {
+      const { part, record } = parts[done++]!;
+      results[part].set(record, result);
     }
+    // The first error refuses the request.
+    if (some.some((one) => one instanceof SchemaError)) break;
   }
   return (record) => {
     const written: Partial<Record<RecordPart, Uint8Array>> = {};
     for (const part of PARTS) {
-      const choice = choiceOf(record, part);
-      if (choice === undefined) continue;
+      if (choiceOf(record, part) === undefined) continue;
       checkAlone(record, part);
-      const value = record[part] ?? null;
-      if (value !== null) written[part] = encoded(value, part, encoders[part].get(choice)!);
+      const result = results[part].get(record);
+      if (result instanceof SchemaError) {
+        throw new InvalidValue(`does not fit its schema: ${result.message}`).inside(part);
+      }
+      if (result !== undefined) written[part] = result;
     }
     return { ...record, ...written };
   };
+}
+
+/** The keys and values that are written with a schema, in the order of their records. */
+function* partsOf(
+  records: readonly NewRecord[],
+  to: Destination,
+): Steps<(Unwritten & { record: NewRecord; part: RecordPart })[]> {
+  const parts = [];
+  const writers = { key: new Map<SchemaChoice, Writer>(), value: new Map<SchemaChoice, Writer>() };
+  /** Records of a body share schemas that have the same text. */
+  const byText = new Map<string, Writer>();
+  for (const record of records) {
+    for (const part of PARTS) {
+      const choice = choiceOf(record, part);
+      if (choice === undefined) continue;
+      if (!writers[part].has(choice)) {
+        const text = `${part} ${JSON.stringify(choice)}`;
+        if (byText.size === MAX_SCHEMAS && !byText.has(text)) {
+          throw new Problem(413, `the records name too many schemas; wanted at most ${MAX_SCHEMAS}`);
+        }
+        byText.set(text, byText.get(text) ?? (yield* waitFor(findWriter(choice, part, to))));
+        writers[part].set(choice, byText.get(text)!);
+      }
+      const value = record[part] ?? null;
+      if (value !== null) {
+        parts.push({ record, part, writer: writers[part].get(choice)!, json: printExact(value) });
+      }
+    }
+    yield;
+  }
+  return parts;
 }
 
 /** Refuses fields that contradict the schema of the key or value. */
@@ -115,23 +140,16 @@ function checkAlone(record: NewRecord, part: RecordPart): void {
   }
 }
 
-function encoded(value: Json, part: RecordPart, encode: Encode): Uint8Array {
-  try {
-    return encode(printExact(value));
-  } catch (error) {
-    if (!(error instanceof SchemaError)) throw error;
-    throw new InvalidValue(`does not fit its schema: ${error.message}`).inside(part);
-  }
-}
-
-async function findEncoder(choice: SchemaChoice, part: RecordPart, to: Destination): Promise<Encode> {
+async function findWriter(choice: SchemaChoice, part: RecordPart, to: Destination): Promise<Writer> {
   const registry = await to.rest.http.registry();
   try {
     const stored = choice.schema === undefined
       ? await find(choice, registry, to.sender)
       : await registered(choice, choice.schema, registry, { ...to, part });
     const { schemas, state } = registry.known;
-    return encoderOf(stored.id, await schemas.stored(stored, state), choice.message);
+    const writer = { id: stored.id, schema: schemas.stored(stored, state), message: choice.message };
+    await checkWriter(writer, `writing ${to.topic}`);
+    return writer;
   } catch (error) {
     if (error instanceof SchemaError) throw new Problem(422, `${part}Schema: ${error.message}`);
     if (!(error instanceof RegistryError)) throw error;
@@ -174,16 +192,6 @@ async function registered(
   if (!isValidSubject(name)) throw refusals.invalidSubject(name);
   const place = subjectText(parseSubject(name));
   demandChange(sender, place);
-  const sent = {
-    subject: place,
-    schema,
-    schemaType: type ?? "AVRO",
-    references: [],
-    metadata: null,
-    ruleSet: null,
-    id: null,
-    version: null,
-    normalize: false,
-  };
+  const sent = plainSchema({ subject: place, schema, schemaType: type ?? "AVRO" });
   return (await registry.change((basis) => register(sent, basis))).version;
 }

@@ -58,7 +58,8 @@ function holds(
   return (record) => {
     const bytes = bytesOf(record);
     if (bytes === null) return false;
-    return indexOfBytes(bytes, wanted) >= 0 || decodedOf(record)?.json.includes(term) === true;
+    const json = decodedOf(record)?.json ?? null;
+    return indexOfBytes(bytes, wanted) >= 0 || (json !== null && indexOfBytes(json, wanted) >= 0);
   };
 }
 

@@ -11,7 +11,8 @@ import { type Position, startingPoints } from "../../../client/consumer/position
 import type { Isolation } from "../../../client/offsets.ts";
 import { encodeUtf8 } from "../../../core/bytes.ts";
 import { messageOf } from "../../../core/errors.ts";
-import { printExact } from "../../../core/exact_json.ts";
+import { finish } from "../../../core/steps.ts";
+import { chunksOf, jsonPieceSteps, type Piece } from "../../json.ts";
 import type { Timer } from "../../../platform/platform.ts";
 import { TopicRight } from "../../../security/acl/rights.ts";
 import type { RestContext } from "../context.ts";
@@ -20,7 +21,7 @@ import { Problem, problemBody, problemOf } from "../problem.ts";
 import { route } from "../route.ts";
 import { integer, optional, string } from "../schema.ts";
 import { freshTopic } from "../topics/describe.ts";
-import { isolationParam, startingPoint, valueFormat } from "./consume.ts";
+import { isolationParam, startingPoint, viewParams } from "./consume.ts";
 import { partitionList } from "./partition_list.ts";
 import type { RecordView } from "./record_view.ts";
 import { recordFilter, type RecordTest, searchParams } from "./search_terms.ts";
@@ -49,7 +50,7 @@ export const streamRoute = route({
     partition: optional(partitionList),
     ...searchParams,
     limit: optional(integer({ description: "Ends the stream after so many records.", minimum: 1 })),
-    format: valueFormat,
+    ...viewParams,
     isolation: isolationParam,
   },
   success: { status: 200, description: "The stream.", schema: string(), contentType: "text/event-stream" },
@@ -64,7 +65,7 @@ export const streamRoute = route({
         offsets,
         isWhole: query.partition === undefined,
         accepts: recordFilter(query),
-        view: rest.viewFor(sender, query.format),
+        view: rest.viewFor(sender, query),
         limit: query.limit ?? Infinity,
         isolation: query.isolation,
         onEnd: release,
@@ -152,6 +153,8 @@ export class RecordStream {
   #ended = false;
   /** Records of which some did not fit the last events. */
   #unsent: FetchedRecords | null = null;
+  /** The events that are being sent. Nothing may come between their chunks. */
+  #chunks: Generator<Uint8Array<ArrayBuffer>, void> | null = null;
 
   constructor(rest: RestContext, cluster: Cluster, options: StreamOptions) {
     this.#rest = rest;
@@ -186,15 +189,17 @@ export class RecordStream {
   async #pull(controller: ReadableStreamDefaultController<Uint8Array<ArrayBuffer>>): Promise<void> {
     try {
       while (!this.#ended) {
+        const chunk = this.#chunks?.next().value;
+        if (chunk !== undefined) return controller.enqueue(chunk);
+        this.#chunks = null;
+        if (this.#left <= 0) {
+          controller.enqueue(encodeUtf8("event: end\ndata: {}\n\n"));
+          break;
+        }
         const fetched = this.#unsent ?? await this.#fetcher.next();
         if (this.#ended) return;
         if (fetched === null) break;
-        const text = await this.#eventsOf(fetched);
-        if (text === "") continue;
-        controller.enqueue(encodeUtf8(text));
-        if (this.#left > 0) return;
-        controller.enqueue(encodeUtf8("event: end\ndata: {}\n\n"));
-        break;
+        this.#chunks = chunksOf(await this.#eventsOf(fetched));
       }
     } catch (error) {
       if (!this.#ended) controller.enqueue(encodeUtf8(problemEvent(error)));
@@ -202,23 +207,24 @@ export class RecordStream {
     this.#close();
   }
 
-  async #eventsOf(fetched: FetchedRecords): Promise<string> {
+  async #eventsOf(fetched: FetchedRecords): Promise<Piece[]> {
     const { accepts, view, offsets } = this.#options;
     const from = this.#unsent === null ? 0 : offsets.get(fetched.partition)!;
     this.#unsent = null;
     view.restart();
-    let text = "";
+    const pieces: Piece[] = [];
     let last = fetched.nextOffset;
     await view.forEach(fetched, (record) => {
       if (record.offset < from || !accepts(record)) return true;
-      text += `event: record\ndata: ${printExact(view.jsonOf(record, fetched))}\n\n`;
+      pieces.push(`${pieces.length === 0 ? "" : "\n\n"}event: record\ndata: `);
+      for (const piece of finish(jsonPieceSteps(view.jsonOf(record, fetched)))) pieces.push(piece);
       if (view.isFull) this.#unsent = fetched;
       if (--this.#left > 0 && !view.isFull) return true;
       last = record.offset + 1;
       return false;
     }, { loop: this.#rest.http, what: "GET /topics/{topic}/stream" });
     offsets.set(fetched.partition, last);
-    return text === "" ? "" : `${text.slice(0, -1)}id: ${idOfOffsets(offsets)}\n\n`;
+    return pieces.length === 0 ? [] : [...pieces, `\nid: ${idOfOffsets(offsets)}\n\n`];
   }
 
   #startHeartbeats(controller: ReadableStreamDefaultController<Uint8Array<ArrayBuffer>>): void {
@@ -226,7 +232,7 @@ export class RecordStream {
       if (this.#ended) return;
       // A reader that does not read needs no more of them.
       const { offsets, isWhole } = this.#options;
-      if ((controller.desiredSize ?? 0) > 0) {
+      if (this.#chunks === null && (controller.desiredSize ?? 0) > 0) {
         controller.enqueue(encodeUtf8(`: still here\nid: ${idOfOffsets(offsets)}\n\n`));
       }
       if (isWhole) void this.#addPartitions();

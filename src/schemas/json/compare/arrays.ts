@@ -42,7 +42,11 @@ function partsOf(schema: Fields): Parts {
   const named = new Map((first ?? []).map((item, index) => [`${index}`, item]));
   return {
     items: first === undefined ? items : true,
-    tuple: { named, other: () => additionalItems },
+    tuple: {
+      named,
+      other: () =>
+        "items" in schema ? additionalItems : schema["unevaluatedItems"] as Subschema ?? additionalItems,
+    },
     additionalItems,
   };
 }

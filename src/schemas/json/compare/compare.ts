@@ -1,6 +1,6 @@
 /** Whether one schema can read data of another, by the rules that Confluent documents for its registry. */
 
-import { type Incompatibility, SchemaError } from "../../schema.ts";
+import type { Incompatibility } from "../../schema.ts";
 import type { Definitions, Subschema } from "../unify.ts";
 import { compareArrays } from "./arrays.ts";
 import { compareCombined } from "./combined.ts";
@@ -10,9 +10,6 @@ import { compareObjects } from "./objects.ts";
 import { compareNumbers, compareStrings, compareValues } from "./scalars.ts";
 import { Pairs } from "./pairs.ts";
 import { type Shape, Shapes } from "./shapes.ts";
-
-/** How many pairs of schemas are compared: alternatives are compared with each other, and so are theirs. */
-const MAX_PAIRS = 200_000;
 
 /** How many comparisons may wait for each other before one is put off. */
 const MAX_DEPTH = 200;
@@ -24,7 +21,6 @@ interface Later {
   found: Findings;
 }
 
-/** Throws {@link SchemaError} for schemas that take too long to compare. */
 export function findIncompatibilities(writer: Definitions, reader: Definitions): readonly Incompatibility[] {
   return new Comparison(new Shapes(writer), new Shapes(reader)).compareAll(writer[0]!, reader[0]!)
     .map(({ rule, path }) => ({ rule, path: `#/${path}`, description: describe(rule, `#/${path}`) }));
@@ -39,7 +35,6 @@ class Comparison {
   #known = new Pairs<Findings>();
   readonly #later = new Pairs<Later>();
   readonly #putOff: Later[] = [];
-  #pairs = 0;
   #depth = 0;
 
   constructor(writer: Shapes, reader: Shapes, opposite: Comparison | null = null) {
@@ -75,7 +70,6 @@ class Comparison {
     const known = this.#known.get(writer, reader);
     if (known !== undefined) return known;
     if (this.#depth === MAX_DEPTH) return this.#compareLater(writer, reader);
-    if (++this.#pairs > MAX_PAIRS) throw new SchemaError("the schemas are too large to be compared");
     this.#known.set(writer, reader, NOTHING);
     this.#depth++;
     const found = this.#compareKinds(writer, reader);

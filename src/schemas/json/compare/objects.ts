@@ -1,6 +1,6 @@
 /** Compares schemas of objects: their properties, and which of them are required. */
 
-import { Patterns } from "../pattern.ts";
+import { finderOf } from "../pattern.ts";
 import type { Fields, Subschema } from "../unify.ts";
 import {
   below,
@@ -32,16 +32,18 @@ interface Properties extends Members {
   readonly needed: ReadonlySet<string>;
 }
 
-const patterns = new Patterns();
-
 function propertiesOf(schema: Fields): Properties {
-  const byPattern = Array.from(entriesOf<Subschema>(schema, "patternProperties"));
+  const byPattern = Array.from(
+    entriesOf<Subschema>(schema, "patternProperties"),
+    ([pattern, subschema]) => [finderOf(pattern)!, subschema] as const,
+  );
   return {
     named: entriesOf(schema, "properties"),
     needed: new Set(schema["required"] as Names | undefined),
     other: (name) => {
-      const [, found] = byPattern.find(([pattern]) => patterns.find(pattern, name) === true) ?? [];
-      return found ?? schema["additionalProperties"] as Subschema | undefined ?? true;
+      const [, found] = byPattern.find(([matches]) => matches(name)) ?? [];
+      return found ??
+        (schema["additionalProperties"] ?? schema["unevaluatedProperties"] ?? true) as Subschema;
     },
   };
 }

@@ -3,6 +3,10 @@
 import assert from "node:assert/strict";
 import fc from "fast-check";
 import { encodeUtf8, textOf } from "../../../../src/core/bytes.ts";
+import { toBase64 } from "../../../../src/core/base64.ts";
+import { concatenate } from "../../../../src/core/byte_writer.ts";
+import { finish } from "../../../../src/core/steps.ts";
+import { chunksOf, jsonPieceSteps } from "../../../../src/http/json.ts";
 import { bytesOf, shownBytes, type ValueFormat } from "../../../../src/http/rest/records/json_values.ts";
 import { newRecord, recordJson, recordOf } from "../../../../src/http/rest/records/record_json.ts";
 import { parseExact, printExact } from "../../../../src/core/exact_json.ts";
@@ -74,9 +78,13 @@ Deno.test("half of a surrogate pair is refused, because UTF-8 has no way to say 
   assert.deepEqual(bytesOf("value", JSON.parse(`"\\ud83d\\ude00"`), undefined), encodeUtf8("😀"));
 });
 
-Deno.test("large values do not exhaust the stack", () => {
+Deno.test("large values are answered in chunks, whole", () => {
   const bytes = new Uint8Array(1_000_000).fill(255);
-  assert.equal((shown(bytes, "text")["valueBase64"] as string).length, 1_333_336);
+  const answered = (value: Uint8Array) =>
+    JSON.parse(textOf(concatenate([...chunksOf(finish(jsonPieceSteps(shown(value, "text"))))]))!);
+  assert.deepEqual(answered(bytes), { valueBase64: toBase64(bytes) });
+  const text = `\ufeff${'a"\0\u{1f600}\u00e9'.repeat(100_000)}`;
+  assert.deepEqual(answered(encodeUtf8(text)), { value: text });
 });
 
 Deno.test("shown as JSON, values that are none stay text", () => {

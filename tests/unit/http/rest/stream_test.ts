@@ -62,7 +62,7 @@ async function withStreams(run: (world: World) => Promise<void>): Promise<void> 
           offsets: new Map([[0, 0]]),
           isWhole: true,
           accepts: () => true,
-          view: rest.viewFor(anybody, "text"),
+          view: rest.viewFor(anybody, { format: "text" }),
           limit: Infinity,
           isolation: "read_uncommitted",
           onEnd: () => {},

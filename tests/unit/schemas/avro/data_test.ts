@@ -11,6 +11,8 @@ const logical = (type: string, name: string, rest = "") =>
   `{"type":"${type}","logicalType":"${name}"${rest}}`;
 const record = (fields: string) => `{"type":"record","name":"n.R","fields":[${fields}]}`;
 
+const DECIMAL = logical("bytes", "decimal", `,"precision":8,"scale":2`);
+
 /** What is written for a value, and how it is read again where that is not the same text. */
 const VALUES: readonly (readonly [schema: string, json: string, bytes: string, again?: string])[] = [
   [`"null"`, `null`, ""],
@@ -99,6 +101,10 @@ Deno.test("what is no value of the schema is refused with its place", () => {
         /wanted bytes \(decimal\), not 10.00/,
       ],
       [logical("bytes", "decimal", `,"precision":3,"scale":2`), `0.001`, /wanted bytes \(decimal\)/],
+      [DECIMAL, `"09"`, /^"09" is ambiguous: 9.00 as digits, and 123.45 as the bytes/],
+      [record(`{"name":"a","type":["null",${DECIMAL}]}`), `{"a":{"bytes":"09"}}`, /^a: "09" is ambiguous/],
+      [`["null",${record(`{"name":"x","type":"int"}`)}]`, `{"x":1,"y":2}`, /n.R has no field y/],
+      [`["null",${record(`{"name":"x","type":"int"}`)}]`, `{"n.R":{}}`, /^x: the field is missing/],
       [`["null","string"]`, `5`, /wanted null or string, not 5/],
       [`["string","bytes"]`, `"x"`, /more than one branch: write {"string": ...} or {"bytes": ...}/],
       [
@@ -135,8 +141,8 @@ Deno.test("damaged data is refused, whatever its lengths say", () => {
       [`["null"]`, "02", /no branch 1/],
       [`{"type":"enum","name":"E","symbols":["A"]}`, "01", /no symbol -1/],
       [`{"type":"fixed","name":"F","size":2000000000}`, "00", /remain/],
-      [`{"type":"array","items":"null"}`, many, /too many values/],
-      [`{"type":"array","items":${record("")}}`, many, /too many values/],
+      [`{"type":"array","items":"null"}`, many, /JSON is larger than/],
+      [`{"type":"array","items":${record("")}}`, many, /JSON is larger than/],
       [`{"type":"array","items":"int"}`, many, /remain/],
       [record(`{"name":"a","type":"n.R"}`), "", /nested deeper/],
       [record(`{"name":"a","type":["null","n.R"]}`), "02".repeat(100_000), /nested deeper/],

@@ -163,26 +163,51 @@ Deno.test("data keeps its digits and loses its white space, both ways", () => {
   assert.throws(() => schema.decode(new TextEncoder().encode("[]")), /SchemaError: the value is \[\]/);
 });
 
-Deno.test("what a pattern with look-around says is not checked, because that may never end", () => {
-  const slow = JSON.stringify(`${"a".repeat(1000)}!`);
-  const pattern = "^(?=a)(a+)+$";
-  assert.equal(problemOf({ pattern }, slow), "nothing");
-  const fields = { patternProperties: { [pattern]: { type: "null" } }, additionalProperties: false };
-  assert.equal(problemOf(fields, `{${slow}: 1}`), "nothing");
+Deno.test("every pattern is checked, in the syntax of JavaScript, Java or Go", () => {
+  for (
+    const [pattern, good, bad] of [
+      [String.raw`^[\u0020-\u007e]+$`, "Koeln", "K\u00f6ln"],
+      ["^(?!tmp)[a-z]+$", "abc", "tmpa"],
+      ["^[a-z]{1,2000}$", "abc", "a1"],
+      [String.raw`^(a)\1$`, "aa", "ab"],
+      [String.raw`^\p{Lu}.$`, "A\u{1f600}", "aa"],
+      [String.raw`^\d\-\_[\w-.]$`, "1-_.", "1-_!"],
+      [String.raw`(?i)\Aabc\z`, "ABC", "abcd"],
+    ] as const
+  ) {
+    assert.equal(problemOf({ pattern }, JSON.stringify(good)), "nothing", pattern);
+    assert.ok(problemOf({ pattern }, JSON.stringify(bad)).endsWith(`must match ${pattern}`), pattern);
+  }
+  const fields = {
+    patternProperties: { [String.raw`^(?!x)\-`]: { type: "null" } },
+    additionalProperties: false,
+  };
+  assert.equal(problemOf(fields, `{"-a": null}`), "nothing");
+  assert.match(problemOf(fields, `{"-a": 1}`), /must be of type null/);
+  assert.match(problemOf(fields, `{"b": null}`), /must not be there/);
 });
 
-Deno.test("a schema that would keep a processor busy for long is given up", () => {
-  // Each definition asks the next one twice.
-  const twice = (index: number) => ({
-    anyOf: [1, 2].map((minLength) => ({ allOf: [{ $ref: `#/definitions/${index}` }], minLength })),
-  });
-  const definitions = Object.fromEntries(Array.from({ length: 60 }, (_, index) => [index, twice(index + 1)]));
-  const schema = { ...twice(0), definitions: { ...definitions, 60: { type: "string" } } };
-  assert.match(problemOf(schema, "1"), /too many alternatives/);
-  assert.match(problemOf({ allOf: [{ $ref: "#" }] }, "1"), /lie in each other/);
-  assert.match(problemOf({ pattern: "^(a+)+$" }, JSON.stringify(`${"a".repeat(1000)}!`)), /must match/);
-  const numbered = (count: number) =>
-    Object.fromEntries(Array.from({ length: count }, (_, index) => [`n${index}`, true]));
-  const manyNames = JSON.stringify(numbered(10_000));
-  assert.match(problemOf({ patternProperties: numbered(900) }, manyNames), /too many alternatives/);
+Deno.test("a dynamic reference leads to the outermost schema with its anchor", () => {
+  const tree = { $id: "tree", $dynamicAnchor: "node", properties: { next: { $dynamicRef: "#node" } } };
+  const strict = {
+    $schema: DRAFT_2020,
+    $id: "http://a/strict",
+    $dynamicAnchor: "node",
+    $ref: "tree",
+    $defs: { tree },
+  };
+  assert.equal(problemOf({ ...strict, unevaluatedProperties: false }, `{"next": {"next": {}}}`), "nothing");
+  assert.match(
+    problemOf({ ...strict, unevaluatedProperties: false }, `{"next": {"nxet": {}}}`),
+    /"\/next\/nxet" is/,
+  );
+});
+
+Deno.test("data that must be a schema is checked as one", () => {
+  assert.equal(problemOf({ $ref: DRAFT_2020 }, `{"properties": {"a": {"minLength": 1}}}`), "nothing");
+  assert.match(problemOf({ $ref: DRAFT_2020 }, `{"properties": {"a": {"minLength": -1}}}`), /at least 0/);
+});
+
+Deno.test("a schema that only refers to itself refuses data with a reason", () => {
+  assert.match(problemOf({ allOf: [{ $ref: "#" }] }, "1"), /^the schema cannot check this data/);
 });

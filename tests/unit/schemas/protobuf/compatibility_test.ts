@@ -85,8 +85,15 @@ Deno.test("oneofs: a reader keeps one field of those that the writer may have wr
     [
       "oneof o { string a = 1; string b = 2; }",
       "oneof o { string a = 1; } string b = 2;",
-      "ONEOF_FIELD_REMOVED #/M/o/2",
     ],
+    ["oneof o { string a = 1; string b = 2; }", "oneof p { string a = 1; }", "ONEOF_FIELD_REMOVED #/M/o/2"],
+    ...["o", "new"].map((name) =>
+      [
+        "oneof o { string a = 1; } oneof p { string b = 2; }",
+        `oneof ${name} { string a = 1; string b = 2; }`,
+        `FIELD_MOVED_TO_EXISTING_ONEOF #/M/${name}`,
+      ] as const
+    ),
     ["oneof o { string a = 1; string b = 2; }", "oneof p { string a = 1; string b = 2; }"],
     [
       "oneof o { string a = 1; string b = 2; }",

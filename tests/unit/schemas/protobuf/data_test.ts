@@ -1,5 +1,9 @@
 import assert from "node:assert/strict";
 import { Buffer } from "node:buffer";
+import { createFileRegistry, fromBinary, toJson } from "@bufbuild/protobuf";
+import { FileDescriptorProtoSchema } from "@bufbuild/protobuf/wkt";
+import { decodeValue, JsonOutput } from "../../../../src/schemas/json_output.ts";
+import { builtInFiles } from "../../../../src/schemas/protobuf/built_in.ts";
 import fc from "fast-check";
 import { parseProtobuf } from "../../../../src/schemas/protobuf/protobuf.ts";
 import { SchemaError } from "../../../../src/schemas/schema.ts";
@@ -91,4 +95,123 @@ Deno.test("damaged data is refused and never hangs", () => {
       assert.ok(error instanceof SchemaError, `${error}`);
     }
   }));
+});
+
+const SCALARS =
+  "double float int32 int64 uint32 uint64 sint32 sint64 fixed32 fixed64 sfixed32 sfixed64 bool string bytes E"
+    .split(" ");
+
+Deno.test("whatever the library decodes has the same JSON here", () => {
+  const plain = SCALARS.map((type, at) => `${type} f${at} = ${at + 1}; repeated ${type} r${at} = ${at + 17};`)
+    .join(" ");
+  const schema = parseProtobuf(
+    `syntax = "proto3"; import "google/protobuf/wrappers.proto"; import "google/protobuf/duration.proto";
+    message M { ${plain} M inner = 33; oneof o { int32 a = 34; M b = 35; } optional int32 c = 36; map<sint64, M> m = 37;
+      map<bool, E> n = 38; google.protobuf.Int64Value w = 39; google.protobuf.Duration d = 40; repeated M list = 41; }
+    enum E { ZERO = 0; ONE = 1; }`,
+    new Map(),
+  );
+  const file = fromBinary(FileDescriptorProtoSchema, Buffer.from(schema.serialized!, "base64"));
+  const type = createFileRegistry(file, (name) => builtInFiles.get(name)).getMessage("M")!;
+  const varint = (value: bigint): number[] =>
+    value < 128n ? [Number(value)] : [Number(value & 127n) | 128, ...varint(value >> 7n)];
+  const sized = (bytes: readonly number[]) => [...varint(BigInt(bytes.length)), ...bytes];
+  const tagged = (number: number, wire: number, body: fc.Arbitrary<readonly number[]>) =>
+    body.map((bytes) => [...varint(BigInt(number * 8 + wire)), ...bytes]);
+  const some = (part: fc.Arbitrary<readonly number[]>) =>
+    fc.array(part, { maxLength: 5 }).map((parts) => parts.flat());
+  const number = fc.oneof(fc.bigInt(0n, 2n), fc.bigInt(0n, 2n ** 64n - 1n), fc.bigInt(2n ** 27n, 2n ** 54n))
+    .map(varint);
+  const fixed = (length: number) => fc.array(fc.nat(255), { minLength: length, maxLength: length });
+  const text = fc.string({ unit: "binary" }).map((one) => sized([...Buffer.from(one)]));
+  const valueOf = (scalar: string): [number, fc.Arbitrary<number[]>] =>
+    /double|fixed64/.test(scalar)
+      ? [1, fixed(8)]
+      : /float|fixed32/.test(scalar)
+      ? [5, fixed(4)]
+      : /string|bytes/.test(scalar)
+      ? [2, text]
+      : [0, number];
+  const messages = fc.memo((depth): fc.Arbitrary<number[]> => {
+    const inner = (depth <= 1 ? fc.constant([]) : messages()).map(sized);
+    return some(fc.oneof(
+      ...SCALARS.flatMap((scalar, at) => {
+        const [wire, value] = valueOf(scalar);
+        const packed = wire === 2 ? [] : [tagged(at + 17, 2, some(value).map(sized))];
+        return [tagged(at + 1, wire, value), tagged(at + 17, wire, value), ...packed];
+      }),
+      ...[33, 35, 41].map((field) => ({ weight: 4, arbitrary: tagged(field, 2, inner) })),
+      ...[34, 36, 99].map((field) => ({ weight: 3, arbitrary: tagged(field, 0, number) })),
+      {
+        weight: 4,
+        arbitrary: tagged(
+          37,
+          2,
+          fc.tuple(some(tagged(1, 0, number)), tagged(2, 2, inner)).map((parts) => sized(parts.flat())),
+        ),
+      },
+      tagged(38, 2, some(fc.oneof(tagged(1, 0, number), tagged(2, 0, number))).map(sized)),
+      tagged(39, 2, some(tagged(1, 0, number)).map(sized)),
+      tagged(40, 2, fc.nat(127).map((seconds) => sized([8, seconds]))),
+    ));
+  });
+  fc.assert(
+    fc.property(messages(3), (bytes) => {
+      const wanted = toJson(type, fromBinary(type, Uint8Array.from(bytes)), { alwaysEmitImplicit: true });
+      assert.deepEqual(
+        JSON.parse(schema.decode(Uint8Array.from([0, ...bytes]))),
+        JSON.parse(JSON.stringify(wanted)),
+      );
+    }),
+    { numRuns: 2_000, seed: 1 },
+  );
+});
+
+Deno.test("a message is shown although one field has no JSON form, and stays valid", () => {
+  const schema = parseProtobuf(
+    `syntax = "proto3"; import "google/protobuf/any.proto"; import "google/protobuf/timestamp.proto";
+    message M { google.protobuf.Any body = 1; google.protobuf.Timestamp at = 2; } message Paid { int32 cents = 1; }`,
+    new Map(),
+  );
+  for (
+    const [data, json, remark] of [
+      ["000a0c0a06742f5061696412020807", `{"body":{"@type":"t/Paid","cents":7}}`, /^$/],
+      [
+        "000a090a03742f5812020807",
+        `{"body":{"@type":"t/X","value":"CAc="}}`,
+        /^body: .* does not import the type "t\/X"/,
+      ],
+      [
+        "00120808ffffffffffff7f",
+        `{"at":{"seconds":"562949953421311","nanos":0}}`,
+        /^at: .*its fields are shown/,
+      ],
+      ["001801", `{}`, /^field 3 is not in the schema/],
+    ] as const
+  ) {
+    assert.equal(schema.decode(fromHex(data)), json);
+    assert.match(new JsonOutput().append(schema, fromHex(data))?.text ?? "", remark);
+  }
+});
+
+Deno.test("groups, extensions and required fields of proto2 are read", () => {
+  const schema = parseProtobuf(
+    `message M { required int32 a = 1; optional group G = 2 { optional int32 b = 1; } optional X x = 3; }
+    message X { extensions 10 to 20; } extend X { optional int32 e = 10; }`,
+    new Map(),
+  );
+  assert.equal(schema.decode(fromHex("000801130802141a025003")), `{"a":1,"g":{"b":2},"x":{"[e]":3}}`);
+  assert.throws(() => schema.decode(fromHex("00")), /required field a is missing/);
+});
+
+Deno.test("as values, integers of 64 bits are numbers, or bigints where no number is exact", () => {
+  const schema = parseProtobuf(
+    `syntax = "proto3"; message M { repeated int64 a = 1; map<uint64, string> m = 2; }`,
+    new Map(),
+  );
+  const data = schema.encode(`{"a":[250,"-9007199254740993"],"m":{"18446744073709551615":"5"}}`);
+  assert.deepEqual(decodeValue(schema, data), {
+    a: [250, -9007199254740993n],
+    m: { "18446744073709551615": "5" },
+  });
 });

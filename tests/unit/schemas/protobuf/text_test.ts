@@ -79,10 +79,7 @@ service Orders {
 }
 `.replaceAll("__", "  ");
 
-Deno.test("a schema is parsed in many steps, and has a limit of types", () => {
-  const fields = Array.from({ length: 9_000 }, (_, index) => `int32 f${index} = ${index + 1};`);
-  const steps = parseProtobuf.inSteps!(`syntax = "proto3"; message M { ${fields.join(" ")} }`, new Map());
-  assert.ok([...steps].length > 9_000);
+Deno.test("a schema has a limit of types", () => {
   const types = Array.from({ length: 5_001 }, (_, index) => `message M${index} {}`);
   assert.throws(() => parseProtobuf(types.join(" "), new Map()), /at most 5000 messages and enums/);
 });
@@ -141,7 +138,7 @@ Deno.test("imports are found among the references by name, and what they import 
   assert.throws(() => parseProtobuf(text, circle), /"all\.proto" imports itself/);
 });
 
-Deno.test("files may import the same ones, but not in any number of ways", () => {
+Deno.test("files may import the same ones", () => {
   const references = new Map([["0a", `syntax = "proto3"; message M {}`], ["0b", ""]]);
   for (let layer = 1; layer < 50; layer++) {
     const imports = `import public "${layer - 1}a"; import public "${layer - 1}b";`;
@@ -149,7 +146,6 @@ Deno.test("files may import the same ones, but not in any number of ways", () =>
   }
   const importing = (name: string) => `syntax = "proto3"; import "${name}"; message N { M m = 1; }`;
   assert.equal(parseProtobuf(importing("9a"), references).recordName, "N");
-  assert.throws(() => parseProtobuf(importing("49a"), references), /same files in too many ways/);
 });
 
 Deno.test("types that serializers know without a reference are there", () => {

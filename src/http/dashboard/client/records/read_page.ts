@@ -2,7 +2,7 @@
 
 import { ApiError, path, request } from "../api.ts";
 import type { RecordPage } from "./scan.ts";
-import { type AnsweredRecord, storedRecord } from "./stored_record.ts";
+import { type AnsweredRecord, type ReadAs, storedRecord } from "./stored_record.ts";
 
 const UNPROCESSABLE = 422;
 
@@ -11,10 +11,10 @@ export async function readPage(
   topic: string,
   partition: number,
   position: string,
-  limit: number,
+  { limit, readAs }: { readonly limit: number; readonly readAs: ReadAs },
 ): Promise<RecordPage> {
   const read = async (offset: string) => {
-    const query = new URLSearchParams({ offset, limit: String(limit) });
+    const query = new URLSearchParams({ offset, limit: String(limit), ...readAs });
     const address = `${path("topics", topic, "partitions", partition)}/consume?${query}`;
     const page = await request<RecordPage & { readonly records: readonly AnsweredRecord[] }>("GET", address);
     return { ...page, records: page.records.map(storedRecord) };

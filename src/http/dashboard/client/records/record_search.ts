@@ -7,7 +7,7 @@ import { signal } from "@preact/signals";
 import { messageOf } from "../../../../core/errors.ts";
 import { readPage } from "./read_page.ts";
 import { RecordScan } from "./scan.ts";
-import type { StoredRecord } from "./stored_record.ts";
+import type { ReadAs, StoredRecord } from "./stored_record.ts";
 import { RecordTail } from "./tail.ts";
 
 /** Records to find before a scan pauses. */
@@ -19,7 +19,7 @@ export const ALL = "all";
 export const FOLLOW = "follow";
 const NEWEST = "newest";
 /** Parameters that the address has unchanged. Times are in the user's time zone here and in UTC there. */
-const terms = ["partition", "from", "offset", "key", "value"] as const;
+const terms = ["partition", "from", "offset", "key", "value", "keyAs", "valueAs"] as const;
 
 /** A timestamp in the format of inputs for local time; empty for none. */
 function localTime(text: string | null): string {
@@ -36,6 +36,9 @@ export class RecordSearch {
   readonly time = signal("");
   readonly key = signal("");
   readonly value = signal("");
+  /** Empty for what the records say themselves. */
+  readonly keyAs = signal("");
+  readonly valueAs = signal("");
 
   readonly isBusy = signal(false);
   readonly problem = signal<string | null>(null);
@@ -64,6 +67,8 @@ export class RecordSearch {
       time: from === "time" && !Number.isNaN(atMs) ? new Date(atMs).toISOString() : null,
       key: key.value || null,
       value: value.value || null,
+      keyAs: this.keyAs.value || null,
+      valueAs: this.valueAs.value || null,
     };
   }
 
@@ -94,9 +99,10 @@ export class RecordSearch {
     this.#scan = null;
     this.#tail = null;
     if (this.from.value === FOLLOW) return this.#follow(terms);
+    const readAs = this.#readAs;
     this.#scan = new RecordScan(
       { ...terms, from: this.#position, wanted: RECORDS_PER_SCAN },
-      (partition, position, limit) => readPage(this.#topic, partition, position, limit),
+      (partition, position, limit) => readPage(this.#topic, partition, position, { limit, readAs }),
     );
     await this.resume();
   }
@@ -129,6 +135,7 @@ export class RecordSearch {
     this.#tail = new RecordTail({
       ...terms,
       topic: this.#topic,
+      readAs: this.#readAs,
       onRecords: () => this.changes.value++,
       onProblem: (words) => {
         this.problem.value = words;
@@ -136,6 +143,11 @@ export class RecordSearch {
       },
     });
     this.changes.value++;
+  }
+
+  get #readAs(): ReadAs {
+    const chosen = Object.entries({ keyAs: this.keyAs.value, valueAs: this.valueAs.value });
+    return Object.fromEntries(chosen.filter(([, type]) => type !== ""));
   }
 
   get #position(): string {

@@ -2,6 +2,9 @@
 
 import { longOf, printExact } from "../../../../core/exact_json.ts";
 
+/** The types that keys and values are read as; the parameters of a request. */
+export type ReadAs = Readonly<Record<string, string>>;
+
 /** The schema that a key or value was written with. */
 export interface UsedSchema {
   readonly type: string;
@@ -19,6 +22,9 @@ interface RecordFields {
   readonly value?: string | null;
   readonly valueBase64?: string;
   readonly valueSchema?: UsedSchema;
+  /** Why it is not decoded, or what is odd in it. */
+  readonly keyProblem?: string;
+  readonly valueProblem?: string;
   readonly headers: readonly {
     readonly key: string;
     readonly value?: string | null;

@@ -3,7 +3,7 @@
 import { parseExact } from "../../../../core/exact_json.ts";
 import { here, path } from "../api.ts";
 import { matcher, type ScanOptions } from "./scan.ts";
-import { type AnsweredRecord, type StoredRecord, storedRecord } from "./stored_record.ts";
+import { type AnsweredRecord, type ReadAs, type StoredRecord, storedRecord } from "./stored_record.ts";
 
 /** Records that are kept; older ones make room. */
 const MAX_KEPT = 200;
@@ -12,6 +12,7 @@ const UPDATE_INTERVAL_MS = 250;
 
 export interface TailOptions extends Pick<ScanOptions, "partitions" | "key" | "value"> {
   readonly topic: string;
+  readonly readAs: ReadAs;
   /** Called when records have arrived. */
   onRecords(): void;
   /** Called with the reason when the stream ends unexpectedly. */
@@ -25,9 +26,9 @@ export class RecordTail {
   readonly #source: EventSource;
   #timer: ReturnType<typeof setTimeout> | undefined;
 
-  constructor({ topic, partitions, onRecords, onProblem, ...filter }: TailOptions) {
+  constructor({ topic, partitions, readAs, onRecords, onProblem, ...filter }: TailOptions) {
     const isWanted = matcher(filter);
-    const query = new URLSearchParams({ from: "latest", partition: partitions.join(",") });
+    const query = new URLSearchParams({ from: "latest", partition: partitions.join(","), ...readAs });
     const source = this.#source = new EventSource(here(`${path("topics", topic)}/stream?${query}`));
     source.addEventListener("record", (event) => {
       const record = storedRecord(parseExact((event as MessageEvent<string>).data) as AnsweredRecord);

@@ -1,7 +1,9 @@
 /** @jsxImportSource preact */
 /** The key or the value of a record; with a schema, also the decoded form. */
 
+import { visible } from "../../../../core/visible.ts";
 import { path } from "../api.ts";
+import { Note } from "../parts/basics.tsx";
 import { ValueView } from "../parts/json_view.tsx";
 import { decodedOf, type StoredRecord, type UsedSchema } from "../records/stored_record.ts";
 import { useAnswer } from "../state/answer.ts";
@@ -12,20 +14,20 @@ export function RecordPart({ record, part }: { record: StoredRecord; part: "key"
   const title = part === "key" ? "Key" : "Value";
   const decoded = decodedOf(record, part);
   const schema = record[`${part}Schema`];
-  if (decoded === undefined || schema === undefined) {
-    return (
-      <div>
-        <h3>{title}</h3>
-        <ValueView text={record[part]} base64={record[`${part}Base64`]} />
-      </div>
-    );
-  }
+  const problem = record[`${part}Problem`];
+  const shown = (
+    <div>
+      <h3>{title}</h3>
+      {problem !== undefined && <Note>{visible(problem)}</Note>}
+      {decoded === undefined
+        ? <ValueView text={record[part]} base64={record[`${part}Base64`]} />
+        : <ValueView text={decoded} base64={undefined} />}
+    </div>
+  );
+  if (schema === undefined) return shown;
   return (
     <div class="grid">
-      <div>
-        <h3>{title}</h3>
-        <ValueView text={decoded} base64={undefined} />
-      </div>
+      {shown}
       <SchemaView schema={schema} title={`Schema of the ${part}`} />
     </div>
   );

@@ -2,6 +2,7 @@
 /** Records in rows; one opens to show everything of it. */
 
 import { useSignal } from "@preact/signals";
+import { visible, visibleLines } from "../../../../core/visible.ts";
 import { count, timestamp } from "../format.ts";
 import { hrefOf, route } from "../state/route.ts";
 import { headsOf, Table } from "../parts/table.tsx";
@@ -14,7 +15,7 @@ const PREVIEW = 160;
 function preview(record: StoredRecord, part: "key" | "value"): string {
   const base64 = record[`${part}Base64`];
   const stored = base64 === undefined ? record[part] ?? "null" : `base64 ${base64}`;
-  return (decodedOf(record, part) ?? stored).slice(0, PREVIEW);
+  return visibleLines((decodedOf(record, part) ?? stored).slice(0, PREVIEW).replaceAll("\r\n", "\n"));
 }
 
 /** Whether a click was meant for the row: not for a button in it, and not to mark text that is to be copied. */
@@ -69,9 +70,9 @@ function RecordRows({ record }: { record: StoredRecord }) {
                   <dl class="facts">
                     {headers.map((header, index) => (
                       <>
-                        <dt key={`${index}-name`} class="mono">{header.key}</dt>
+                        <dt key={`${index}-name`} class="mono">{visible(header.key)}</dt>
                         <dd key={`${index}-value`} class="mono">
-                          {header.value ?? header.valueBase64 ?? "null"}
+                          {visibleLines(header.value ?? header.valueBase64 ?? "null")}
                         </dd>
                       </>
                     ))}

@@ -18,6 +18,11 @@ const beginnings = [
   [FOLLOW, "what comes now"],
 ] as const;
 
+const types = [
+  ["", "written"] as const,
+  ...["long", "int", "short", "double", "uuid", "hex", "string"].map((type) => [type, type] as const),
+];
+
 function SearchForm({ search, topic }: { search: RecordSearch; topic: TopicView }) {
   const partitions = [
     [ALL, "all"] as const,
@@ -42,6 +47,8 @@ function SearchForm({ search, topic }: { search: RecordSearch; topic: TopicView 
       {from.value === "time" && <TextField label="Time" type="datetime-local" value={search.time} />}
       <TextField label="Key contains" type="search" value={search.key} class="grow" />
       <TextField label="Value contains" type="search" value={search.value} class="grow" />
+      <Choice label="Read keys as" value={search.keyAs} options={types} class="narrow" />
+      <Choice label="Read values as" value={search.valueAs} options={types} class="narrow" />
       <button type="submit" class="button main-action">{from.value === FOLLOW ? "Follow" : "Look"}</button>
       {search.isBusy.value && (
         <button type="button" class="button" onClick={() => search.stop()}>

@@ -1,0 +1,49 @@
+/** FindSchema (1000, Sluice's own): finds or registers one schema. The permissions on a topic hold for its subjects. */
+
+import { decodeUtf8, encodeUtf8 } from "../../core/utf8.ts";
+import { ErrorCode } from "../../protocol/error_codes.ts";
+import { findSchema } from "../../protocol/own/find_schema.ts";
+import { TopicRight } from "../../security/acl/rights.ts";
+import type { AuditLog } from "../../server/audit_log.ts";
+import { type Handler, handler } from "../../server/registry.ts";
+import type { BrokerContext } from "../context.ts";
+
+const MAX_MESSAGE_LENGTH = 8_000;
+
+export function findSchemaHandler(broker: BrokerContext, audit: AuditLog): Handler {
+  return handler(findSchema, async ({ subject, id, guid, schemaType, schema }, context) => {
+    const text = schemaType === "" ? null : { type: schemaType, text: decodeUtf8(schema, 0, schema.length) };
+    const found = await (await broker.schemas()).answer({
+      subject,
+      name: guid || (id === -1 ? null : id >>> 0),
+      text,
+    }, {
+      maySee: (topic) => broker.access.has(context, TopicRight.DESCRIBE, topic),
+      mayChange: (topic) => broker.access.allows(context, TopicRight.WRITE, topic),
+    });
+    const errorCode = ErrorCode.NONE;
+    if ("code" in found) {
+      const errorMessage = found.message.slice(0, MAX_MESSAGE_LENGTH);
+      return {
+        errorCode,
+        errorMessage,
+        registryCode: found.code,
+        schema: new Uint8Array(0),
+        subjects: [],
+        references: [],
+      };
+    }
+    if (text !== null) audit.note(context, findSchema.name, [subject]);
+    const { type, references } = found.source;
+    return {
+      ...{
+        errorCode,
+        id: found.id,
+        subjects: found.subjects,
+        schemaType: type,
+        schema: encodeUtf8(found.source.text),
+      },
+      references: references.map(([name, one]) => ({ name, schema: encodeUtf8(one) })),
+    };
+  }, { isOwn: true });
+}

@@ -1,0 +1,29 @@
+/** `sluice schema-helper MS BYTES`: the process behind the fence of src/registry/fence. Only Sluice starts it. */
+
+import { encodeUtf8 } from "../../core/utf8.ts";
+import { systemClock } from "../../platform/adapters/system_time.ts";
+import { watchJobs } from "../../platform/adapters/watchdog.ts";
+import type { Process } from "../../platform/process.ts";
+import { JobRunner } from "../../registry/fence/job_runner.ts";
+import {
+  GREETING,
+  type Job,
+  LIMIT_MARK,
+  readMessage,
+  startOfMessage,
+} from "../../registry/fence/messages.ts";
+import { parserOf } from "../../schemas/parse.ts";
+
+/** Does jobs until its input ends. */
+export async function runHelper(process: Process): Promise<void> {
+  const [maxBusyMs, allowedBytes] = process.args.slice(1).map(Number) as [number, number];
+  const { place, residentBytes, baseBytes } = await watchJobs({ maxBusyMs, allowedBytes }, LIMIT_MARK);
+  const runner = new JobRunner({ parserOf, nowMs: () => systemClock.monotonicMs(), place });
+  await process.stdout.write(encodeUtf8(GREETING));
+  for (let job; (job = await readMessage<Job>(process.stdin)) !== null;) {
+    const { head, body } = await runner.run(job);
+    const isSpent = residentBytes() - baseBytes > allowedBytes / 2;
+    await process.stdout.write(startOfMessage({ ...head, isSpent }, body.length));
+    if (body.length > 0) await process.stdout.write(body);
+  }
+}

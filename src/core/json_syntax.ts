@@ -1,0 +1,43 @@
+/** Finds the place of a syntax error in JSON, which the messages of some runtimes leave out. */
+
+import { endOfString } from "./exact_json.ts";
+
+/** Words such as " at line 3, column 7" for a text of several lines; otherwise nothing. */
+export function placeOfError(text: string): string {
+  const at = text.trim().includes("\n") ? errorAt(text) : null;
+  if (at === null) return "";
+  const lines = text.slice(0, at).split("\n");
+  return ` at line ${lines.length}, column ${lines.at(-1)!.length + 1}`;
+}
+
+/** Null for valid JSON. */
+function errorAt(text: string): number | null {
+  const tokens = /[[\]{}:,"]|[^[\]{}:,"\s]+/g;
+  const open: string[] = [];
+  // The tokens that may come next: `v` is a value, `k` the name of a field.
+  let allowed = "v";
+  for (let match = tokens.exec(text); match !== null; match = tokens.exec(text)) {
+    const [token] = match;
+    if (token === '"') tokens.lastIndex = Math.min(text.length, endOfString(text, tokens.lastIndex) + 1);
+    const isMark = "]}:,".includes(token);
+    const kind = isMark ? token : token === '"' && allowed.includes("k") ? "k" : "v";
+    const opens = token === "[" || token === "{";
+    if (!allowed.includes(kind)) return match.index;
+    if (!isMark && !opens && !isValue(text.slice(match.index, tokens.lastIndex))) return match.index;
+    if (opens) open.push(token === "[" ? "]" : "}");
+    else if (token === open.at(-1)) open.pop();
+    const end = open.at(-1);
+    if (opens || token === ",") allowed = (end === "]" ? "v" : "k") + (opens ? end : "");
+    else allowed = kind === "k" ? ":" : kind === ":" ? "v" : end === undefined ? "" : `,${end}`;
+  }
+  return allowed === "" ? null : text.trimEnd().length;
+}
+
+function isValue(text: string): boolean {
+  try {
+    JSON.parse(text);
+    return true;
+  } catch {
+    return false;
+  }
+}

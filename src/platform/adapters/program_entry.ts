@@ -1,0 +1,26 @@
+/** Finds this program for helper processes. It may run inside another program, whose entry must not be started. */
+
+import * as fs from "node:fs";
+import process from "node:process";
+import { fileURLToPath } from "node:url";
+
+/** The module of the command `sluice`; null when this is a bundle that was started as that command. */
+export function programEntry(): string | null {
+  const ofPackage = (globalThis as Record<symbol, string | undefined>)[Symbol.for("sluice.command")];
+  if (ofPackage !== undefined) return ofPackage;
+  const [, root] = /^(.*)\/src\/platform\/adapters\/\w+\.ts$/.exec(import.meta.url) ?? [];
+  return root === undefined
+    ? null
+    : root.startsWith("file:")
+    ? fileURLToPath(`${root}/main.ts`)
+    : `${root}/main.ts`;
+}
+
+/** A path of the executable that runs now. On Linux that exists even after an upgrade has replaced or removed `path`. */
+export function runningExecutable(path: string): string {
+  if (process.platform !== "linux") return path;
+  const running = `/proc/${process.pid}/exe`;
+  const inodeOf = (file: string) => fs.statSync(file, { throwIfNoEntry: false })?.ino;
+  const inode = inodeOf(running);
+  return inode === undefined || inode === inodeOf(path) ? path : running;
+}

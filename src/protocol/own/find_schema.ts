@@ -1,0 +1,40 @@
+/**
+ * FindSchema (1000), which Kafka does not have: Sluice's commands get one schema with it, with the login and the
+ * permissions that they have for records. Other clients are not told of it.
+ */
+
+import { api, array, arrayOf, bytes, int16, int32, message, string } from "../schema.ts";
+
+const findSchemaRequest = message("FindSchemaRequest", {
+  versions: "0",
+  flexible: "0+",
+  fields: {
+    /** With an id or a GUID: the usual subject of the records. Otherwise its newest version is wanted. */
+    subject: string("0+"),
+    id: int32("0+", { default: -1 }),
+    guid: string("0+", { default: "" }),
+    /** With a type, `schema` is registered under the subject unless it is there. */
+    schemaType: string("0+", { default: "" }),
+    schema: bytes("0+"),
+  },
+});
+
+const findSchemaResponse = message("FindSchemaResponse", {
+  versions: "0",
+  flexible: "0+",
+  fields: {
+    errorCode: int16("0+"),
+    errorMessage: string("0+", { nullable: "0+", default: null }),
+    /** The error code of the registry, such as 40403; 0 without an error. */
+    registryCode: int32("0+", { default: 0 }),
+    id: int32("0+", { default: -1 }),
+    schemaType: string("0+", { default: "" }),
+    schema: bytes("0+"),
+    /** The subjects that have this schema, as far as the client may see them. */
+    subjects: arrayOf(string, "0+"),
+    /** All schemas that it needs, each before those that use it. */
+    references: array("0+", { name: string("0+"), schema: bytes("0+") }),
+  },
+});
+
+export const findSchema = api(1000, "FindSchema", findSchemaRequest, findSchemaResponse);

@@ -1,0 +1,236 @@
+/**
+ * The fence around all work on users' schemas and records. Jobs run in helper processes, which start on first use,
+ * leave when idle, and end themselves at a limit of time or memory. They are processes, because no runtime but Node
+ * limits the memory of a thread, and Node only its heap.
+ */
+
+import { concatenate } from "../../core/byte_writer.ts";
+import { messageOf } from "../../core/errors.ts";
+import type { Clock, Platform, Timer, Timers } from "../../platform/platform.ts";
+import { within } from "../../platform/within.ts";
+import { type ParserOf, parserOf } from "../../schemas/parse.ts";
+import { SchemaError, type SchemaSource } from "../../schemas/schema.ts";
+import { type Helper, HelperError, HelperProcess, LimitError } from "./helper.ts";
+import type { Job, JobLimits, Message, Reply, Task } from "./messages.ts";
+
+const MAX_HELPERS = 3;
+/** How many helpers one party may keep busy. All parties that passed a limit lately count as one. */
+const MAX_OF_PARTY = 2;
+const SUSPECT_MS = 60_000;
+/** Another helper starts when a job has waited so long. */
+const PATIENCE_MS = 25;
+const IDLE_MS = 30_000;
+const START_TIMEOUT_MS = 60_000;
+/** A helper forgets its schemas when it has more of them, or longer texts. */
+const MAX_KEPT_SCHEMAS = 1_000;
+const MAX_KEPT_LENGTH = 4 * 1024 * 1024;
+
+export interface FenceParts {
+  readonly platform: Pick<Platform, "startHelper"> & {
+    readonly clock: Pick<Clock, "monotonicMs">;
+    readonly timers: Pick<Timers, "after">;
+  };
+  readonly limits: JobLimits;
+  /** Called when jobs run in this process, without limits, because the platform has no helpers. */
+  readonly onUnfenced?: () => void;
+  /** The parsers for such jobs. */
+  readonly parserOf?: ParserOf;
+}
+
+export interface Order {
+  /** For whom the job is, such as a topic or a subject. */
+  readonly party: string;
+  readonly schemas: readonly SchemaSource[];
+  readonly body?: readonly Uint8Array[];
+}
+
+/** A helper with the schemas that it has. */
+interface Seat {
+  readonly helper: Helper;
+  readonly keys: Set<number>;
+  keptLength: number;
+  /** Null while it is idle. */
+  party: string | null;
+  idle: Timer | null;
+}
+
+interface Waiting extends PromiseWithResolvers<Seat> {
+  readonly party: string;
+}
+
+export class Fence {
+  readonly #parts: FenceParts;
+  readonly #seats = new Set<Seat>();
+  readonly #waiting = new Set<Waiting>();
+  /** When each party last passed a limit. */
+  readonly #suspects = new Map<string, number>();
+  readonly #keys = new WeakMap<SchemaSource, number>();
+  #nextKey = 0;
+  #isStarting = false;
+  #starting: Helper | null = null;
+  #patience: Timer | null = null;
+  #isClosed = false;
+
+  constructor(parts: FenceParts) {
+    this.#parts = parts;
+  }
+
+  /** Throws `SchemaError`, which is a {@link LimitError} at a limit, and {@link HelperError}. */
+  async run(task: Task, order: Order): Promise<Message<Reply>> {
+    // A helper may have been killed from outside, also while it was idle.
+    const reply = await this.#attempt(task, order).catch((error) => {
+      if (!(error instanceof HelperError)) throw error;
+      for (const seat of this.#seats) if (seat.party === null) this.#remove(seat);
+      return this.#attempt(task, order);
+    });
+    if (reply.head.error !== undefined) throw new SchemaError(reply.head.error);
+    return reply;
+  }
+
+  /** Ends the helpers; jobs fail from now on. */
+  close(): void {
+    this.#isClosed = true;
+    this.#starting?.stop();
+    this.#patience?.cancel();
+    for (const seat of this.#seats) this.#remove(seat);
+    this.#serve();
+  }
+
+  async #attempt(task: Task, { party, schemas, body = [] }: Order): Promise<Message<Reply>> {
+    const waiting = { party, ...Promise.withResolvers<Seat>() };
+    this.#waiting.add(waiting);
+    this.#serve();
+    const seat = await waiting.promise;
+    try {
+      const reply = await seat.helper.run(this.#jobFor(seat, task, schemas), body);
+      if (reply.head.isSpent) this.#remove(seat);
+      else if (!this.#isClosed) {
+        seat.idle = this.#parts.platform.timers.after(IDLE_MS, () => this.#remove(seat));
+      }
+      return reply;
+    } catch (error) {
+      if (error instanceof LimitError) this.#suspects.set(party, this.#parts.platform.clock.monotonicMs());
+      this.#remove(seat);
+      throw error;
+    } finally {
+      seat.party = null;
+      this.#serve();
+    }
+  }
+
+  #jobFor(seat: Seat, task: Task, schemas: readonly SchemaSource[]): Job {
+    const keys = schemas.map((source) => {
+      if (!this.#keys.has(source)) this.#keys.set(source, this.#nextKey++);
+      return this.#keys.get(source)!;
+    });
+    const isFull = seat.keys.size > MAX_KEPT_SCHEMAS || seat.keptLength > MAX_KEPT_LENGTH;
+    const forgets = isFull && keys.some((key) => !seat.keys.has(key));
+    if (forgets) {
+      seat.keys.clear();
+      seat.keptLength = 0;
+    }
+    const added = keys.map((key, index) => [key, schemas[index]!] as const).filter(([key]) =>
+      !seat.keys.has(key)
+    );
+    for (const [key, { text, references }] of added) {
+      seat.keys.add(key);
+      seat.keptLength += references.reduce((length, [, one]) => length + one.length, text.length);
+    }
+    return { task, keys, added, forgets };
+  }
+
+  /** Gives idle helpers to the jobs that may run, in the order in which they came. */
+  #serve(): void {
+    if (this.#isClosed) return this.#failWaiting(new HelperError("was stopped"));
+    for (const waiting of this.#waiting) {
+      if (!this.#mayRun(waiting.party)) continue;
+      const seat = [...this.#seats].find(({ party }) => party === null);
+      if (seat === undefined) return this.#grow();
+      this.#waiting.delete(waiting);
+      seat.party = waiting.party;
+      seat.idle?.cancel();
+      waiting.resolve(seat);
+    }
+    this.#patience?.cancel();
+    this.#patience = null;
+  }
+
+  #mayRun(party: string): boolean {
+    const suspects = this.#suspects;
+    const nowMs = this.#parts.platform.clock.monotonicMs();
+    for (const [one, sinceMs] of suspects) if (nowMs - sinceMs > SUSPECT_MS) suspects.delete(one);
+    const isSame = (other: string | null) =>
+      other === party || (other !== null && suspects.has(party) && suspects.has(other));
+    return [...this.#seats].filter((seat) => isSame(seat.party)).length < MAX_OF_PARTY;
+  }
+
+  #grow(): void {
+    if (this.#isStarting || this.#seats.size >= MAX_HELPERS) return;
+    if (this.#seats.size === 0) return void this.#start();
+    this.#patience ??= this.#parts.platform.timers.after(PATIENCE_MS, () => void this.#start());
+  }
+
+  async #start(): Promise<void> {
+    this.#patience?.cancel();
+    this.#patience = null;
+    this.#isStarting = true;
+    try {
+      const seat: Seat = {
+        helper: await this.#newHelper(),
+        keys: new Set(),
+        keptLength: 0,
+        party: null,
+        idle: null,
+      };
+      this.#seats.add(seat);
+      if (this.#isClosed) this.#remove(seat);
+      else seat.idle = this.#parts.platform.timers.after(IDLE_MS, () => this.#remove(seat));
+    } catch (error) {
+      this.#starting?.stop();
+      // The jobs can wait for a helper that still runs.
+      if (this.#seats.size > 0) return;
+      this.#failWaiting(
+        error instanceof HelperError ? error : new HelperError(`cannot start: ${messageOf(error)}`),
+      );
+    } finally {
+      this.#isStarting = false;
+      this.#starting = null;
+    }
+    this.#serve();
+  }
+
+  async #newHelper(): Promise<Helper> {
+    const { platform, limits } = this.#parts;
+    if (platform.startHelper === undefined) return await this.#inThisProcess();
+    const child = platform.startHelper([
+      "schema-helper",
+      String(limits.maxMs),
+      String(limits.maxMemoryBytes),
+    ]);
+    const helper = this.#starting = new HelperProcess(child, limits);
+    if (await within(platform.timers, START_TIMEOUT_MS, helper.ready.then(() => true)) === null) {
+      throw new HelperError(`did not start within ${START_TIMEOUT_MS} ms`);
+    }
+    return helper;
+  }
+
+  async #inThisProcess(): Promise<Helper> {
+    const { platform, onUnfenced, ...parts } = this.#parts;
+    onUnfenced?.();
+    const { JobRunner } = await import("./job_runner.ts");
+    const nowMs = () => platform.clock.monotonicMs();
+    const runner = new JobRunner({ parserOf: parts.parserOf ?? parserOf, nowMs, place: new Int32Array(1) });
+    return { run: (head, body) => runner.run({ head, body: concatenate(body) }), stop: () => {} };
+  }
+
+  #remove(seat: Seat): void {
+    this.#seats.delete(seat);
+    seat.idle?.cancel();
+    seat.helper.stop();
+  }
+
+  #failWaiting(error: HelperError): void {
+    for (const { reject } of this.#waiting) reject(error);
+    this.#waiting.clear();
+  }
+}

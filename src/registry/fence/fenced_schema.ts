@@ -1,0 +1,73 @@
+/** A schema whose parsed form is behind the fence. Its methods throw `SchemaError`, and `RegistryError` without a helper. */
+
+import { type Incompatibility, SchemaError, type SchemaSource } from "../../schemas/schema.ts";
+import type { EntityTags, TagEdit } from "../../schemas/tags.ts";
+import type { Fence } from "./fence.ts";
+import type { Form, SchemaFacts, Task } from "./messages.ts";
+
+export class FencedSchema {
+  readonly source: SchemaSource;
+  readonly fence: Fence;
+  /** Why its source is not complete; every question fails with it. */
+  readonly failure: SchemaError | null;
+  readonly #party: string;
+  #facts: Promise<SchemaFacts> | null = null;
+
+  /** Nothing is parsed before the first question. */
+  constructor(
+    source: SchemaSource,
+    fence: Fence,
+    options: { readonly subject?: string; readonly failure?: SchemaError } = {},
+  ) {
+    this.failure = options.failure ?? null;
+    this.source = source;
+    this.fence = fence;
+    this.#party = `subject ${options.subject ?? ""}`;
+  }
+
+  /** A schema that cannot be parsed is not tried again. */
+  facts(): Promise<SchemaFacts> {
+    return this.#facts ??= this.#ask<SchemaFacts>({ kind: "facts" }).catch((error) => {
+      if (!(error instanceof SchemaError)) this.#facts = null;
+      throw error;
+    });
+  }
+
+  /** Why it cannot be parsed; null when it can. */
+  whyUnusable(): Promise<string | null> {
+    return this.facts().then(() => null, (error) => {
+      if (!(error instanceof SchemaError)) throw error;
+      return error.message;
+    });
+  }
+
+  /** Its text in another form; null where its type has no such form. */
+  textIn(form: Form): Promise<string | null> {
+    return this.#ask({ kind: "form", form });
+  }
+
+  tags(): Promise<EntityTags[]> {
+    return this.#ask({ kind: "tags" });
+  }
+
+  /** Its canonical text with other tags. */
+  withTags(edit: TagEdit): Promise<string> {
+    return this.#ask({ kind: "editTags", edit });
+  }
+
+  isSameInFull(other: FencedSchema): Promise<boolean> {
+    return this.#ask({ kind: "isSameInFull" }, other);
+  }
+
+  incompatibilitiesWith(writer: FencedSchema): Promise<Incompatibility[]> {
+    return this.#ask({ kind: "incompatibilities" }, writer);
+  }
+
+  async #ask<T>(task: Task, ...others: readonly FencedSchema[]): Promise<T> {
+    const schemas = [this, ...others].map(({ source, failure }) => {
+      if (failure !== null) throw failure;
+      return source;
+    });
+    return (await this.fence.run(task, { party: this.#party, schemas })).head.result as T;
+  }
+}

@@ -1,0 +1,118 @@
+/** One helper process, as the process that started it sees it. */
+
+import { humanBytes } from "../../core/amounts.ts";
+import { concatenate } from "../../core/byte_writer.ts";
+import { messageOf } from "../../core/errors.ts";
+import { sum } from "../../core/lists.ts";
+import { decodeUtf8 } from "../../core/utf8.ts";
+import type { ChildProcess } from "../../platform/process.ts";
+import { SchemaError } from "../../schemas/schema.ts";
+import { RegistryError } from "../errors.ts";
+import {
+  GREETING,
+  type Job,
+  type JobLimits,
+  LIMIT_MARK,
+  type Message,
+  readBytes,
+  readMessage,
+  type Reply,
+  startOfMessage,
+} from "./messages.ts";
+
+/** Larger parts are written piece by piece, because a runtime may copy what it cannot write at once. */
+const PIECE_BYTES = 1024 * 1024;
+/** How much of the end of a helper's standard error is kept, in characters. */
+const KEPT_LENGTH = 2_000;
+
+/** A job passed a limit. */
+export class LimitError extends SchemaError {
+  /** The index of the item that was being worked on; -1 outside of items. */
+  readonly place: number;
+
+  constructor(message: string, place: number) {
+    super(message);
+    this.place = place;
+  }
+}
+
+/** A helper did not start, or ended for another reason than a limit. */
+export class HelperError extends RegistryError {
+  constructor(reason: string) {
+    super(50001, `the helper process for schemas ${reason}`);
+  }
+}
+
+/** Does one job at a time. */
+export interface Helper {
+  /** Throws {@link LimitError} and {@link HelperError}; the helper has ended then. */
+  run(job: Job, body: readonly Uint8Array[]): Promise<Message<Reply>>;
+  stop(): void;
+}
+
+export class HelperProcess implements Helper {
+  /** Resolves when it takes jobs. Rejects with {@link HelperError}. */
+  readonly ready: Promise<void>;
+  readonly #child: ChildProcess;
+  readonly #limits: JobLimits;
+  readonly #lastWords: Promise<string>;
+
+  constructor(child: ChildProcess, limits: JobLimits) {
+    this.#child = child;
+    this.#limits = limits;
+    this.#lastWords = endOf(child.stderr);
+    this.ready = this.#greeted();
+  }
+
+  async #greeted(): Promise<void> {
+    const bytes = await readBytes(this.#child.stdout, GREETING.length).catch(() => null);
+    if (bytes === null) throw await this.#failure();
+    if (decodeUtf8(bytes, 0, bytes.length) === GREETING) return;
+    throw new HelperError("is not of this version; restart this process if the program was replaced");
+  }
+
+  async run(job: Job, body: readonly Uint8Array[]): Promise<Message<Reply>> {
+    const bodyBytes = sum(body.map(({ length }) => length));
+    const parts = [startOfMessage(job, bodyBytes), ...body];
+    for (const part of bodyBytes < PIECE_BYTES ? [concatenate(parts)] : parts) {
+      for (let at = 0; at < part.length; at += PIECE_BYTES) {
+        await this.#child.write(part.subarray(at, at + PIECE_BYTES));
+      }
+    }
+    const reply = await readMessage<Reply>(this.#child.stdout).catch(() => null);
+    if (reply === null) throw await this.#failure();
+    return reply;
+  }
+
+  stop(): void {
+    this.#child.signal("SIGKILL");
+  }
+
+  async #failure(): Promise<Error> {
+    this.stop();
+    const [code, words] = await Promise.all([this.#child.ended, this.#lastWords]);
+    const line = words.split("\n").findLast((one) => one.startsWith(`${LIMIT_MARK}{`));
+    if (line === undefined) return new HelperError(`ended with code ${code}${words && `: ${words.trim()}`}`);
+    const { limit, place } = JSON.parse(line.slice(LIMIT_MARK.length));
+    const { maxMs, maxMemoryBytes } = this.#limits;
+    return new LimitError(
+      limit === "memory"
+        ? `it takes more than ${humanBytes(maxMemoryBytes)} of memory (schema.job.max.memory.bytes)`
+        : `it takes more than ${maxMs} ms of processor time (schema.job.max.ms)`,
+      place,
+    );
+  }
+}
+
+async function endOf(stream: ChildProcess["stderr"]): Promise<string> {
+  const piece = new Uint8Array(KEPT_LENGTH);
+  let text = "";
+  try {
+    for (let count; (count = await stream.read(piece)) > 0;) {
+      text = (text + decodeUtf8(piece, 0, count)).slice(-KEPT_LENGTH);
+    }
+  } catch (error) {
+    text += messageOf(error);
+  }
+  return text;
+}

@@ -1,0 +1,145 @@
+/** Does the jobs inside the fence. Only this file parses users' schemas and reads their records. */
+
+import { ByteReader } from "../../core/byte_reader.ts";
+import { messageOf } from "../../core/errors.ts";
+import { decodeUtf8, encodeUtf8 } from "../../core/utf8.ts";
+import { JsonOutput } from "../../schemas/json_output.ts";
+import type { ParserOf } from "../../schemas/parse.ts";
+import { type Schema, SchemaError, type SchemaSource } from "../../schemas/schema.ts";
+import { tagsIn, withEditedTags } from "../../schemas/tags.ts";
+import { dataEncoderOf } from "../../schemas/wire_format.ts";
+import type { Job, Message, Problem, Problems, RecordTask, Reply, Task } from "./messages.ts";
+
+/** A job on records ends after this time or this output with the items that are done, so that others get a turn. */
+const TURN_MS = 20;
+const TURN_BYTES = 1024 * 1024;
+/** These bound the reply, which the other process must read. */
+const MAX_FINDINGS = 1_000;
+const MAX_MESSAGE_LENGTH = 2_000;
+const MAX_RESULT_LENGTH = 16 * 1024 * 1024;
+
+const NO_BODY = new Uint8Array(0);
+
+export interface RunnerParts {
+  readonly parserOf: ParserOf;
+  readonly nowMs: () => number;
+  /** Gets the index of the item that is being worked on, and -1 outside of items. */
+  readonly place: Int32Array;
+}
+
+/** Writes the result for one item. Throws when there is none. */
+type Work = (data: Uint8Array, output: JsonOutput) => Problem | null;
+
+export class JobRunner {
+  readonly #parts: RunnerParts;
+  readonly #schemas = new Map<number, SchemaSource | Schema>();
+
+  constructor(parts: RunnerParts) {
+    this.#parts = parts;
+  }
+
+  async run({ head: job, body }: Message<Job>): Promise<Message<Reply>> {
+    this.#parts.place[0] = -1;
+    if (job.forgets) this.#schemas.clear();
+    for (const [key, source] of job.added) this.#schemas.set(key, source);
+    try {
+      const schemas: Schema[] = [];
+      for (const key of job.keys) schemas.push(await this.#parsed(key));
+      const { task } = job;
+      if (isForRecords(task)) return this.#onRecords(task, schemas, body);
+      const result = resultOf(task, schemas[0]!, schemas[1]!);
+      if (JSON.stringify(result).length > MAX_RESULT_LENGTH) {
+        throw new SchemaError(`the result is longer than ${MAX_RESULT_LENGTH} characters`);
+      }
+      return { head: { result }, body: NO_BODY };
+    } catch (error) {
+      return { head: { error: reasonOf(error) }, body: NO_BODY };
+    }
+  }
+
+  async #parsed(key: number): Promise<Schema> {
+    const known = this.#schemas.get(key)!;
+    if (!("text" in known)) return known;
+    const parsed = (await this.#parts.parserOf(known.type))(known.text, new Map(known.references));
+    this.#schemas.set(key, parsed);
+    return parsed;
+  }
+
+  #onRecords(task: RecordTask, schemas: readonly Schema[], body: Uint8Array): Message<Reply> {
+    const { nowMs, place } = this.#parts;
+    const works = schemas.map((schema, index) => workOf(task, schema, index));
+    const items = new ByteReader(body);
+    const output = new JsonOutput(task.kind === "decode" ? task.maxJsonBytes : undefined);
+    if (task.kind === "inspect") output.purpose = "check";
+    const problems: Problems[number][] = [];
+    const endMs = nowMs() + TURN_MS;
+    for (let index = 0; items.remaining > 0; index++) {
+      place[0] = index;
+      const work = works[items.readInt32()]!;
+      const data = items.readView(items.readInt32());
+      const start = output.position;
+      output.writeInt32(0);
+      try {
+        const problem = work(data, output);
+        if (problem !== null) problems.push([index, problem]);
+      } catch (error) {
+        output.position = start + 4;
+        problems.push([index, { kind: "invalid", text: reasonOf(error) }]);
+      }
+      output.setInt32(start, output.position - start - 4);
+      if (output.position > TURN_BYTES || nowMs() > endMs) break;
+    }
+    return { head: { result: problems }, body: output.written };
+  }
+}
+
+function isForRecords(task: Task): task is RecordTask {
+  return task.kind === "decode" || task.kind === "inspect" || task.kind === "encode";
+}
+
+function resultOf(task: Exclude<Task, RecordTask>, schema: Schema, other: Schema): unknown {
+  switch (task.kind) {
+    case "facts": {
+      const { canonical, recordName, fieldNames, flaw } = schema;
+      return { canonical, recordName, fieldNames, flaw };
+    }
+    case "form":
+      return schema[task.form] ?? null;
+    case "tags":
+      return tagsIn(schema);
+    case "editTags":
+      return withEditedTags(schema, task.edit);
+    case "isSameInFull":
+      return schema.isSameInFull?.(other) ?? false;
+    case "incompatibilities":
+      return schema.incompatibilitiesWith(other).slice(0, MAX_FINDINGS);
+  }
+}
+
+function workOf(task: RecordTask, schema: Schema, index: number): Work {
+  const decode: Work = (data, output) => {
+    const remark = output.append(schema, data);
+    return remark &&
+      { kind: remark.isBreach ? "breach" : "remark", text: remark.text.slice(0, MAX_MESSAGE_LENGTH) };
+  };
+  if (task.kind === "decode") return decode;
+  if (task.kind === "encode") {
+    const encode = dataEncoderOf(schema, task.messages[index] ?? undefined);
+    return (json, output) => {
+      output.writeRaw(encode(decodeUtf8(json, 0, json.length)));
+      return null;
+    };
+  }
+  return (data, output) => {
+    const start = output.position;
+    const problem = task.checksData ? decode(data, output) : null;
+    output.position = start;
+    output.writeRaw(encodeUtf8(`${schema.recordNameIn?.(data) ?? schema.recordName}`));
+    return problem;
+  };
+}
+
+/** Any error is one of this job alone: deep schemas overflow the stack, for example. */
+function reasonOf(error: unknown): string {
+  return messageOf(error).slice(0, MAX_MESSAGE_LENGTH);
+}

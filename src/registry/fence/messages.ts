@@ -1,0 +1,108 @@
+/** The messages between a process and its schema helper. Each is a head in JSON and a body of bytes. */
+
+import { decodeUtf8, encodeUtf8 } from "../../core/utf8.ts";
+import { VERSION } from "../../core/version.ts";
+import type { InputStream } from "../../platform/process.ts";
+import type { Schema, SchemaSource } from "../../schemas/schema.ts";
+import type { TagEdit } from "../../schemas/tags.ts";
+
+/** The first line of a helper. An upgrade may have replaced the program since the process started. */
+export const GREETING = `sluice ${VERSION} schema helper 1\n`;
+/** Begins the line on standard error with which a helper ends at a limit. */
+export const LIMIT_MARK = "limit ";
+
+/** The limits of one job. */
+export interface JobLimits {
+  /** Processor time, in milliseconds. */
+  readonly maxMs: number;
+  /** How much the memory of the helper may grow. */
+  readonly maxMemoryBytes: number;
+}
+
+export type Form = "normalized" | "resolved" | "serialized" | "withoutExtensions";
+
+/** The parts of a parsed schema that are plain data. */
+export type SchemaFacts = Pick<Schema, "canonical" | "recordName" | "fieldNames" | "flaw">;
+
+/** Work on each item of the body: the index of its schema, its length, and its bytes. */
+export type RecordTask =
+  /** Gives its JSON. */
+  | { readonly kind: "decode"; readonly maxJsonBytes: number }
+  /** Gives the name of its record or message. */
+  | { readonly kind: "inspect"; readonly checksData: boolean }
+  /** Gives the data for its JSON. `messages` has an entry for each schema. */
+  | { readonly kind: "encode"; readonly messages: readonly (string | null)[] };
+
+/** Work on the first schema of a job. The second one is the other one of a comparison. */
+export type Task =
+  | { readonly kind: "facts" | "tags" | "isSameInFull" | "incompatibilities" }
+  | { readonly kind: "form"; readonly form: Form }
+  | { readonly kind: "editTags"; readonly edit: TagEdit }
+  | RecordTask;
+
+export interface Job {
+  readonly task: Task;
+  /** The keys of its schemas. */
+  readonly keys: readonly number[];
+  /** The schemas that the helper does not have yet. */
+  readonly added: readonly (readonly [key: number, source: SchemaSource])[];
+  /** Whether the helper first forgets the schemas that it has. */
+  readonly forgets: boolean;
+}
+
+export interface Reply {
+  readonly result?: unknown;
+  /** The message of a `SchemaError`. */
+  readonly error?: string;
+  /** Whether the helper has too little memory left for the next job. */
+  readonly isSpent?: boolean;
+}
+
+/** What is wrong with an item. "invalid" has no result; after the others the result is as much as there is. */
+export interface Problem {
+  readonly kind: "invalid" | "breach" | "remark" | "limit";
+  readonly text: string;
+}
+
+/** The result of a {@link RecordTask}. The body has the length and the bytes of a result for each item that was done. */
+export type Problems = readonly (readonly [index: number, problem: Problem])[];
+
+export interface Message<Head> {
+  readonly head: Head;
+  readonly body: Uint8Array;
+}
+
+/** The bytes before the body of a message. */
+export function startOfMessage(head: Job | Reply, bodyBytes: number): Uint8Array {
+  const json = encodeUtf8(JSON.stringify(head));
+  const bytes = new Uint8Array(8 + json.length);
+  const view = new DataView(bytes.buffer);
+  view.setUint32(0, json.length);
+  view.setUint32(4, bodyBytes);
+  bytes.set(json, 8);
+  return bytes;
+}
+
+/** Null when the stream has ended. */
+export async function readMessage<Head>(stream: Pick<InputStream, "read">): Promise<Message<Head> | null> {
+  const lengths = await readBytes(stream, 8);
+  if (lengths === null) return null;
+  const view = new DataView(lengths.buffer);
+  const headBytes = view.getUint32(0);
+  const bytes = await readBytes(stream, headBytes + view.getUint32(4));
+  return bytes && { head: JSON.parse(decodeUtf8(bytes, 0, headBytes)), body: bytes.subarray(headBytes) };
+}
+
+/** Null when the stream ends before. */
+export async function readBytes(
+  stream: Pick<InputStream, "read">,
+  length: number,
+): Promise<Uint8Array | null> {
+  const bytes = new Uint8Array(length);
+  for (let at = 0; at < length;) {
+    const count = await stream.read(bytes.subarray(at));
+    if (count === 0) return null;
+    at += count;
+  }
+  return bytes;
+}

@@ -1,0 +1,119 @@
+/** Decodes, inspects and encodes many keys and values behind the fence. Each one has its own outcome. */
+
+import { ByteReader } from "../../core/byte_reader.ts";
+import { ByteWriter } from "../../core/byte_writer.ts";
+import type { FencedSchema } from "./fenced_schema.ts";
+import { HelperError, LimitError } from "./helper.ts";
+import type { Problem, Problems, RecordTask } from "./messages.ts";
+
+/** The most items of a job, and their bytes. A larger item has a job of its own. */
+export const JOB_ITEMS = 4_096;
+export const JOB_BYTES = 256 * 1024;
+const JOB_SCHEMAS = 100;
+
+export interface Item {
+  readonly schema: FencedSchema;
+  /** They must not change until the outcome is there. */
+  readonly bytes: Uint8Array;
+  /** For encoding with Protobuf: the message, unless it is the first one. */
+  readonly message?: string | undefined;
+}
+
+export interface Outcome {
+  /** Null after an invalid item and at a limit. */
+  readonly bytes: Uint8Array | null;
+  readonly problem: Problem | null;
+}
+
+export type ItemTask = Exclude<RecordTask, { readonly kind: "encode" }> | { readonly kind: "encode" };
+
+/** The outcomes of the items in their order, a few at a time. No work is done for those that nobody takes. */
+export async function* outcomesOf(
+  items: readonly Item[],
+  { task, party }: { readonly task: ItemTask; readonly party: string },
+): AsyncGenerator<readonly Outcome[]> {
+  /** The item that passed a limit. The outcomes before it were lost with the helper. */
+  let stopped = null as { readonly index: number; readonly text: string } | null;
+  let size = JOB_ITEMS;
+  for (let done = 0; done < items.length;) {
+    let outcomes: readonly Outcome[];
+    if (stopped?.index === done) {
+      outcomes = [{ bytes: null, problem: { kind: "limit", text: stopped.text } }];
+      stopped = null;
+    } else {
+      try {
+        outcomes = await runJob(
+          items.slice(done, Math.min(done + size, stopped?.index ?? Infinity)),
+          task,
+          party,
+        );
+        // Slow items are not sent again and again.
+        size = Math.min(JOB_ITEMS, 4 * outcomes.length);
+      } catch (error) {
+        if (error instanceof HelperError && task.kind === "decode") {
+          // A reader still gets the bytes.
+          const problem = { kind: "invalid", text: error.message } as const;
+          return yield items.slice(done).map(() => ({ bytes: null, problem }));
+        }
+        if (!(error instanceof LimitError)) throw error;
+        stopped = { index: done + Math.max(0, error.place), text: error.message };
+        continue;
+      }
+    }
+    done += outcomes.length;
+    yield outcomes;
+  }
+}
+
+/** The outcomes of the first items; at least one. */
+async function runJob(items: readonly Item[], task: ItemTask, party: string): Promise<Outcome[]> {
+  const kinds: Item[] = [];
+  const writer = new ByteWriter();
+  const large: Uint8Array[] = [];
+  for (const item of items) {
+    const { schema, bytes, message } = item;
+    const isFirst = writer.position === 0;
+    if (!isFirst && writer.position + bytes.length > JOB_BYTES) break;
+    let index = kinds.findIndex((one) => one.schema === schema && one.message === message);
+    if (index < 0) {
+      const problem = await problemOf(schema);
+      if (problem !== null && isFirst) {
+        return items.slice(0, runOf(items)).map(() => ({ bytes: null, problem }));
+      }
+      if (problem !== null || kinds.length === JOB_SCHEMAS) break;
+      index = kinds.push(item) - 1;
+    }
+    writer.writeInt32(index);
+    writer.writeInt32(bytes.length);
+    if (bytes.length <= JOB_BYTES) writer.writeRaw(bytes);
+    else if (large.push(bytes)) break;
+  }
+  const whole = task.kind === "encode"
+    ? { ...task, messages: kinds.map(({ message }) => message ?? null) }
+    : task;
+  const schemas = kinds.map(({ schema }) => schema.source);
+  const { head, body } = await kinds[0]!.schema.fence.run(whole, {
+    party,
+    schemas,
+    body: [writer.written, ...large],
+  });
+  const outcomes: Outcome[] = [];
+  for (const reader = new ByteReader(body); reader.remaining > 0;) {
+    outcomes.push({ bytes: reader.readView(reader.readInt32()), problem: null });
+  }
+  for (const [index, problem] of head.result as Problems) {
+    outcomes[index] = { bytes: problem.kind === "invalid" ? null : outcomes[index]!.bytes, problem };
+  }
+  return outcomes;
+}
+
+/** How many items at the beginning have the same schema. */
+function runOf(items: readonly Item[]): number {
+  const other = items.findIndex(({ schema }) => schema !== items[0]!.schema);
+  return other < 0 ? items.length : other;
+}
+
+async function problemOf(schema: FencedSchema): Promise<Problem | null> {
+  const reason = await schema.whyUnusable();
+  return reason === null ? null : { kind: "invalid", text: `the schema cannot be used: ${reason}` };
+}

@@ -1,0 +1,124 @@
+/**
+ * Checks data with the library @cfworker/json-schema, and says in words what is wrong. It interprets a schema. Ajv
+ * makes code first, which takes most of a minute for 3,000 properties, and it is wrong about `unevaluatedItems`.
+ */
+
+import { format as formats, type OutputUnit, type Schema, validate } from "@cfworker/json-schema";
+
+import { messageOf } from "../../core/errors.ts";
+import { SchemaError } from "../schema.ts";
+import { KEYWORDS } from "./keywords.ts";
+import { finderOf, unicodeSource } from "./pattern.ts";
+import { quoted } from "./text.ts";
+import type { Definitions, Fields, Subschema } from "./unify.ts";
+
+/** The problem of a value; null when it is valid. Throws {@link SchemaError} when the schema cannot check it. */
+export type Check = (value: unknown) => string | null;
+
+/** Other names of formats are the user's own and are not checked. */
+const FORMATS = /^(?:date|time|date-time|email|hostname|ipv4|ipv6|uri|uuid|regex)$/;
+
+export function checkerOf(definitions: Definitions): Check {
+  const lookup = Object.fromEntries(
+    definitions.map((one, index) => [`#/$defs/${index}`, prepared(one) as Schema]),
+  );
+  return (value) => {
+    try {
+      const { valid, errors } = validate(value, lookup["#/$defs/0"]!, "2020-12", lookup);
+      return valid ? null : describe(errors, lookup, value);
+    } catch (error) {
+      throw new SchemaError(`the schema cannot check this data: ${messageOf(error)}`);
+    }
+  };
+}
+
+/** A copy of a schema in the form that the library takes. */
+function prepared(schema: Subschema): Subschema {
+  if (typeof schema === "boolean") return schema;
+  const { format, pattern, $ref, ...copy } = schema as Record<string, unknown>;
+  for (const [name, value] of Object.entries(copy)) {
+    const form = KEYWORDS[name]?.form;
+    if (form === "schema") copy[name] = prepared(value as Subschema);
+    else if (form === "schemas") copy[name] = (value as Subschema[]).map(prepared);
+    else if (form === "schemasByName" || form === "schemasByPattern") {
+      const keyOf = (key: string) => form === "schemasByName" ? key : unicodeSource(key) ?? key;
+      copy[name] = Object.fromEntries(
+        Object.entries(value as Fields).map(([key, one]) => [keyOf(key), prepared(one as Subschema)]),
+      );
+    }
+  }
+  const apart: Fields[] = [];
+  if (typeof format === "string" && FORMATS.test(format)) copy["format"] = format;
+  // Only a format can be a function, which the patterns of other languages need.
+  if (typeof pattern === "string" && unicodeSource(pattern) !== pattern) {
+    formats[`/${pattern}`] ??= finderOf(pattern)!;
+    apart.push({ format: `/${pattern}` });
+  } else copy["pattern"] = pattern;
+  // The library would count what a reference evaluates as evaluated in its siblings, too.
+  if ($ref !== undefined) apart.push({ $ref });
+  if ($ref !== undefined && Object.keys(schema).length === 1) return schema;
+  return apart.length === 0 ? copy : { ...copy, allOf: [...apart, ...copy["allOf"] as Subschema[] ?? []] };
+}
+
+/** Tells the problem at the deepest place: of several alternatives, the one that accepts the most was probably meant. */
+function describe(errors: readonly OutputUnit[], lookup: Fields, data: unknown): string {
+  // An error is followed by those that caused it.
+  const causes = errors.filter(({ keywordLocation }, at) => {
+    const next = errors[at + 1];
+    return next === undefined ||
+      !(next.keyword === "false" || `${next.keywordLocation}/`.startsWith(`${keywordLocation}/`));
+  });
+  const depthOf = (error: OutputUnit) => error.instanceLocation.split("/").length;
+  const deepest = causes.reduce((one, other) => depthOf(other) > depthOf(one) ? other : one);
+  const isAlternative = ({ instanceLocation, keywordLocation }: OutputUnit) =>
+    instanceLocation === deepest.instanceLocation && /\/(?:any|one)Of\/\d+\/[^/]+$/.test(keywordLocation);
+  const wanted = (isAlternative(deepest) ? causes.filter(isAlternative) : [deepest]).map((one) =>
+    wantedBy(one, lookup)
+  );
+  const path = decodeURIComponent(deepest.instanceLocation.slice(1));
+  const value = stepsOf(deepest.instanceLocation).reduce((at, step) => (at as Fields)[step], data);
+  return `${path === "" ? "the value" : `"${path}"`} is ${quoted(value)}, but must ${
+    [...new Set(wanted)].join(", or ")
+  }`;
+}
+
+/** The end of "the value must ..." for each keyword; `%` stands for its value. */
+const WANTED: Readonly<Record<string, string>> = {
+  const: "be %",
+  minimum: "be at least %",
+  maximum: "be at most %",
+  exclusiveMinimum: "be more than %",
+  exclusiveMaximum: "be less than %",
+  multipleOf: "be a multiple of %",
+  minLength: "have at least % characters",
+  maxLength: "have at most % characters",
+  minItems: "have at least % items",
+  maxItems: "have at most % items",
+  minProperties: "have at least % fields",
+  maxProperties: "have at most % fields",
+  uniqueItems: "have no item twice",
+  false: "not be there",
+  not: 'not fit the schema in "not"',
+};
+
+function wantedBy({ keyword, keywordLocation, error }: OutputUnit, lookup: Fields): string {
+  const limit = stepsOf(keywordLocation).reduce((at, step) => {
+    const next = (at as Fields | undefined)?.[step];
+    return step === "$ref" && typeof next === "string" ? lookup[next] : next;
+  }, lookup["#/$defs/0"]);
+  if (keyword === "type") return `be of type ${(limit as string[]).join(" or ")}`;
+  if (keyword === "required") return `have the field ${error.slice(error.indexOf('"'), -1)}`;
+  if (keyword === "enum") return `be one of ${(limit as unknown[]).slice(0, 20).map(quoted).join(", ")}`;
+  if (keyword === "format" && !`${limit}`.startsWith("/")) return `be a ${limit}`;
+  if (keyword === "format" || keyword === "pattern") {
+    return `match ${`${limit}`.slice(keyword === "format" ? 1 : 0, 200)}`;
+  }
+  return WANTED[keyword]?.replace("%", () => quoted(limit)) ?? `fit "${keyword}": ${error}`;
+}
+
+/** The steps of a JSON Pointer (RFC 6901) in a URI. */
+function stepsOf(pointer: string): string[] {
+  return pointer.split("/").slice(1).map((step) =>
+    decodeURIComponent(step).replaceAll("~1", "/").replaceAll("~0", "~")
+  );
+}

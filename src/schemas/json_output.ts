@@ -1,0 +1,130 @@
+/**
+ * The JSON of decoded records, as UTF-8. Characters that control a terminal or reverse text are written as escapes, so
+ * the JSON has the same value and is safe to print.
+ */
+
+import { ByteWriter } from "../core/byte_writer.ts";
+import { messageOf } from "../core/errors.ts";
+import type { Long } from "../core/long.ts";
+import { decodeUtf8, encodeUtf8, textOf } from "../core/utf8.ts";
+import { visible } from "../core/visible.ts";
+import { Path } from "./path.ts";
+import { MAX_JSON_BYTES, type Schema, SchemaError } from "./schema.ts";
+
+const QUOTE = 0x22;
+/** Marks the digits of a bigint. No text in data begins with it: half of a surrogate pair has no UTF-8. */
+const BIGINT = "\ud800";
+
+/** Something odd in data that could be shown nevertheless. */
+export interface Remark {
+  readonly text: string;
+  /** Whether the data break their schema. Otherwise they are valid, and only their JSON is unusual. */
+  readonly isBreach: boolean;
+}
+
+export class JsonOutput extends ByteWriter {
+  readonly path = new Path();
+  /** For {@link decodeValue} all 64-bit integers are numbers, or marked as bigints. Nobody reads the JSON of a check. */
+  purpose: "text" | "value" | "check" = "text";
+  readonly #maxBytes: number;
+  #limit = 0;
+  #remark: Remark | null = null;
+
+  constructor(maxBytes = MAX_JSON_BYTES) {
+    super();
+    this.#maxBytes = maxBytes;
+  }
+
+  /** Appends the JSON of `data`, and returns the most serious remark. Throws {@link SchemaError}. */
+  append(schema: Pick<Schema, "writeJson">, data: Uint8Array): Remark | null {
+    this.#limit = this.position + this.#maxBytes;
+    this.#remark = null;
+    this.path.clear();
+    try {
+      schema.writeJson(data, this);
+      this.#checkSize();
+      return this.#remark;
+    } catch (error) {
+      throw error instanceof SchemaError ? error : new SchemaError(this.path.describe(messageOf(error)));
+    }
+  }
+
+  /** Begins a field or item; `path.leave` ends it. */
+  enter(step: string | number): void {
+    this.#checkSize();
+    this.path.enter(step);
+  }
+
+  #checkSize(): void {
+    if (this.position > this.#limit) this.path.fail(`its JSON is larger than ${this.#maxBytes} bytes`);
+  }
+
+  remark(reason: string, { isBreach } = { isBreach: true }): void {
+    if (this.#remark !== null && (this.#remark.isBreach || !isBreach)) return;
+    this.#remark = { text: this.path.describe(reason), isBreach };
+  }
+
+  /** Writes JSON text without line breaks. */
+  json(text: string): void {
+    this.ensure(text.length);
+    const { buffer, position } = this;
+    for (let at = 0; at < text.length; at++) {
+      const code = text.charCodeAt(at);
+      if (code > 0x7e) return this.writeRaw(encodeUtf8(visible(text)));
+      buffer[position + at] = code;
+    }
+    this.position += text.length;
+  }
+
+  /** Writes UTF-8 as a string. Returns false for invalid UTF-8, which is written with replacement characters. */
+  string(bytes: Uint8Array, from: number, to: number): boolean {
+    this.ensure(to - from + 2);
+    const { buffer } = this;
+    let end = this.position;
+    buffer[end++] = QUOTE;
+    for (let at = from; at < to; at++) {
+      const byte = bytes[at]!;
+      if (byte < 0x20 || byte > 0x7e || byte === QUOTE || byte === 0x5c) {
+        const text = textOf(bytes.subarray(from, to));
+        this.json(JSON.stringify(text ?? decodeUtf8(bytes, from, to)));
+        return text !== null;
+      }
+      buffer[end++] = byte;
+    }
+    buffer[end++] = QUOTE;
+    this.position = end;
+    return true;
+  }
+
+  long(value: Long): void {
+    this.json(
+      this.purpose === "value" && typeof value === "bigint" ? JSON.stringify(BIGINT + value) : `${value}`,
+    );
+  }
+
+  /** The JSON text from a position on. */
+  textFrom(position: number): string {
+    return decodeUtf8(this.buffer, position, this.position);
+  }
+}
+
+/** The JSON text of a record's data. Throws {@link SchemaError} when they break the schema. */
+export function decodeText(
+  schema: Pick<Schema, "writeJson">,
+  data: Uint8Array,
+  output = new JsonOutput(),
+): string {
+  const remark = output.append(schema, data);
+  if (remark?.isBreach) throw new SchemaError(remark.text);
+  return output.textFrom(0);
+}
+
+/** The same as a value. A 64-bit integer of Avro or Protobuf is a number, or a bigint where no number is exact. */
+export function decodeValue(schema: Schema, data: Uint8Array): unknown {
+  const text = decodeText(schema, data, Object.assign(new JsonOutput(), { purpose: "value" as const }));
+  if (schema.type === "JSON" || !text.includes('"\\ud800')) return JSON.parse(text);
+  return JSON.parse(
+    text,
+    (_, one) => typeof one === "string" && /^\ud800-?\d+$/.test(one) ? BigInt(one.slice(1)) : one,
+  );
+}

@@ -1,0 +1,38 @@
+/** The field or item of a value that an encoder or decoder is at, for messages. */
+
+import { MAX_NESTING } from "../core/exact_json.ts";
+import { SchemaError } from "./schema.ts";
+
+/** How many steps a message shows. */
+const MAX_SHOWN = 20;
+
+export class Path {
+  readonly #steps: (string | number)[] = [];
+  #depth = 0;
+
+  enter(step: string | number): void {
+    if (this.#depth === MAX_NESTING) this.fail(`it is nested deeper than ${MAX_NESTING} levels`);
+    this.#steps[this.#depth++] = step;
+  }
+
+  leave(): void {
+    this.#depth--;
+  }
+
+  clear(): void {
+    this.#depth = 0;
+  }
+
+  /** `reason` with the place in front, as in "lines[2].price: ...". */
+  describe(reason: string): string {
+    const steps = this.#steps.slice(0, Math.min(this.#depth, MAX_SHOWN));
+    const place = steps.map((step) => typeof step === "number" ? `[${step}]` : `.${step.slice(0, 100)}`).join(
+      "",
+    );
+    return place === "" ? reason : `${place.replace(/^\./, "")}: ${reason}`;
+  }
+
+  fail(reason: string): never {
+    throw new SchemaError(this.describe(reason));
+  }
+}

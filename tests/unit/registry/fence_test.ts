@@ -1,0 +1,87 @@
+/** The helpers of the fence: who gets one, and what happens when they end or do not start. */
+
+import assert from "node:assert/strict";
+import { encodeUtf8 } from "../../../src/core/utf8.ts";
+import { currentPlatform } from "../../../src/platform/adapters/current.ts";
+import type { ChildProcess } from "../../../src/platform/process.ts";
+import { Fence } from "../../../src/registry/fence/fence.ts";
+import { FencedSchema } from "../../../src/registry/fence/fenced_schema.ts";
+import { outcomesOf } from "../../../src/registry/fence/record_jobs.ts";
+import { costlyRecords } from "../../../scripts/bench/schema_offenders.ts";
+
+const platform = await currentPlatform();
+
+/** A fence whose limit of time is never reached. The test ends the idle time of helpers. */
+function watched(start = platform.startHelper!) {
+  const children: ChildProcess[] = [];
+  const idleTasks = new Set<() => void>();
+  const after = (delayMs: number, task: () => void) =>
+    delayMs === 30_000 && idleTasks.add(task)
+      ? { cancel: () => idleTasks.delete(task) }
+      : platform.timers.after(delayMs, task);
+  const startHelper = (args: readonly string[]) => children[children.push(start(args)) - 1]!;
+  const limits = { maxMs: 3_600_000, maxMemoryBytes: 2 ** 30 };
+  const fence = new Fence({ platform: { ...platform, timers: { after }, startHelper }, limits });
+  const parse = async () =>
+    (await new FencedSchema({ type: "AVRO", text: ` "int"`, references: [] }, fence).facts()).canonical;
+  return { fence, children, idleTasks, parse, [Symbol.dispose]: () => fence.close() };
+}
+
+Deno.test("fence: a helper starts on first use, leaves when idle, and is replaced when it was killed", async () => {
+  using world = watched();
+  const { children, idleTasks, parse } = world;
+  assert.equal(children.length, 0);
+  assert.deepEqual([await parse(), await parse(), children.length], [`"int"`, `"int"`, 1]);
+  children[0]!.signal("SIGKILL");
+  await children[0]!.ended;
+  assert.deepEqual([await parse(), children.length], [`"int"`, 2]);
+  for (const task of idleTasks) task();
+  await children[1]!.ended;
+  assert.equal(await parse(), `"int"`);
+});
+
+Deno.test("fence: endless jobs of one party leave a helper for the others, and end with the fence", async () => {
+  using world = watched();
+  const { schemaType: type, schema: text, data } = costlyRecords["a JSON Schema that doubles allOf 60 times"];
+  const schema = new FencedSchema({ type, text, references: [] }, world.fence);
+  await schema.facts();
+  const work = { task: { kind: "inspect", checksData: true }, party: "offender" } as const;
+  const endless = Promise.allSettled(
+    Array.from({ length: 5 }, () => outcomesOf([{ schema, bytes: data() }], work).next()),
+  );
+  await platform.timers.yield();
+  assert.deepEqual([await world.parse(), world.children.length], [`"int"`, 3]);
+  world.fence.close();
+  for (const one of await endless) {
+    assert.match(one.status === "rejected" ? one.reason.message : "", /was stopped/);
+  }
+  await Promise.all(world.children.map(({ ended }) => ended));
+});
+
+Deno.test("fence: a helper that cannot start, or that is of another version, is named", async () => {
+  const printing = (text: string): ChildProcess["stdout"] => {
+    let rest = encodeUtf8(text);
+    return {
+      read(target) {
+        const part = rest.subarray(0, target.length);
+        target.set(part);
+        rest = rest.subarray(part.length);
+        return Promise.resolve(part.length);
+      },
+    };
+  };
+  const fake = (stdout: string, stderr: string) => (): ChildProcess => ({
+    ...{ pid: 0, stdout: printing(stdout), stderr: printing(stderr), ended: Promise.resolve(2) },
+    ...{ write: () => Promise.resolve(), signal: () => {} },
+  });
+  for (
+    const [start, reason] of [
+      [fake("", "not a command\n"), /ended with code 2: not a command$/],
+      [fake("sluice 99.0.0 schema helper 1\n", ""), /is not of this version/],
+      [() => assert.fail("no such file"), /cannot start: no such file/],
+    ] as const
+  ) {
+    using world = watched(start);
+    await assert.rejects(world.parse(), reason);
+  }
+});
