@@ -43,6 +43,8 @@ async function conforms(store: ObjectStore): Promise<void> {
   await assert.rejects(store.get("orders-1/0/a.log", { position: 995, byteLength: 10 }), StoreError);
   assert.deepEqual((await store.folders()).sort(), ["orders-1", "other-2"]);
   assert.deepEqual(await keysIn("orders-1/0/"), ["orders-1/0/a.log", "orders-1/0/empty"]);
+  const later = await store.list("orders-1/0/", { after: "orders-1/0/b" });
+  assert.ok(later.some(({ key }) => key === "orders-1/0/empty"));
   const [listed] = await store.list("orders-1/10/");
   assert.equal(listed!.sizeBytes, 10);
   assert.ok(Math.abs(listed!.storedMs - Date.now()) < 60_000);

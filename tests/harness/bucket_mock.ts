@@ -37,9 +37,11 @@ class MemoryBucket {
   readonly objects = new Map<string, Uint8Array<ArrayBuffer>>();
   readonly uploads = new Map<string, { readonly key: string; readonly parts: Uint8Array[] }>();
   readonly #isVersion1: boolean;
+  readonly #pageEntries: number;
   #lastUpload = 0;
 
-  constructor(isVersion1: boolean) {
+  constructor(isVersion1: boolean, pageEntries: number) {
+    this.#pageEntries = pageEntries;
     this.#isVersion1 = isVersion1;
   }
 
@@ -97,12 +99,13 @@ class MemoryBucket {
 
   #list(query: URLSearchParams): Response {
     const prefix = query.get("prefix")!;
-    const after = query.get(this.#isVersion1 ? "marker" : "continuation-token") ?? "";
+    const after = query.get(this.#isVersion1 ? "marker" : "continuation-token") ??
+      (this.#isVersion1 ? null : query.get("start-after")) ?? "";
     const entryOf = (key: string) =>
       query.has("delimiter") && key.slice(0, key.indexOf("/", prefix.length) + 1) || key;
     const entries = new Set([...this.objects.keys()].filter((key) => key.startsWith(prefix)).map(entryOf));
     const rest = [...entries].sort().filter((entry) => entry > after);
-    const page = rest.slice(0, PAGE_ENTRIES);
+    const page = rest.slice(0, this.#pageEntries);
     const rows = page.map((entry) =>
       query.has("delimiter") && entry.endsWith("/") && entry !== prefix
         ? element("CommonPrefixes", element("Prefix", escaped(entry)))
@@ -124,12 +127,16 @@ export interface BucketOptions {
   readonly difference?: Difference;
   /** Whether it knows only version 1 of ListObjects. */
   readonly isVersion1?: boolean;
+  readonly pageEntries?: number;
+  /** The time to wait before each answer, in milliseconds. */
+  readonly latencyMs?: () => number;
   /** With these it speaks HTTPS. */
   readonly tls?: { readonly key: string; readonly cert: string };
 }
 
-export function mockBucket({ difference, isVersion1 = false, tls }: BucketOptions = {}) {
-  const bucket = new MemoryBucket(isVersion1);
+export function mockBucket(options: BucketOptions = {}) {
+  const { difference, isVersion1 = false, pageEntries = PAGE_ENTRIES, tls } = options;
+  const bucket = new MemoryBucket(isVersion1, pageEntries);
   const serve = (request: BucketRequest) => bucket.serve(request);
   /** The access key and the region of each request. */
   const signers = new Set<string>();
@@ -140,6 +147,8 @@ export function mockBucket({ difference, isVersion1 = false, tls }: BucketOption
     signers.add(`${id} ${region}`);
     const key = decodeURIComponent(pathname.slice("/archive/".length));
     const request = { method, key, query, headers, body: await sent.bytes() };
+    const latencyMs = options.latencyMs?.() ?? 0;
+    if (latencyMs > 0) await new Promise((resolve) => setTimeout(resolve, latencyMs));
     return difference?.(request, serve) ?? serve(request);
   });
   return {

@@ -5,9 +5,11 @@ import { ErrorCode } from "../../src/protocol/error_codes.ts";
 import type { Address } from "../../src/platform/network.ts";
 import { batch } from "../harness/batches.ts";
 import { temporaryDirectory } from "../harness/broker.ts";
+import { mockBucket } from "../harness/bucket_mock.ts";
 import { eventually, until } from "../harness/eventually.ts";
 import { startNode } from "../harness/node.ts";
-import { offsetOf, tryProduce } from "../harness/requests.ts";
+import { createTopic, offsetOf, tryProduce } from "../harness/requests.ts";
+import { bucketConfigs } from "../harness/s3_server.ts";
 import {
   createTiered,
   deleteBelow,
@@ -79,4 +81,28 @@ Deno.test("read-only: a node that was stopped for longer than the retention goes
   await latestIs(reader.address, 60);
   using client = await WireClient.connect(reader.address);
   assert.deepEqual(await readTiered(client, place, 50), filled(50, 60));
+});
+
+Deno.test("read-only: an idle node lists once a turn, however many partitions it has", async () => {
+  const lists: string[] = [];
+  await using bucket = mockBucket({
+    pageEntries: 1_000,
+    difference(request, serve) {
+      if (request.key === "") lists.push(request.query.get("prefix")!);
+      return serve(request);
+    },
+  });
+  const settings = { ...tieredNode(""), ...bucketConfigs(bucket), "remote.storage.backup.interval.ms": 20 };
+  {
+    await using owner = await startNode(settings);
+    using writer = await WireClient.connect(owner.address);
+    await createTopic(writer, "orders", { partitions: 20, configs: { "remote.storage.enable": "true" } });
+    const hasTopic = (bytes: Uint8Array) => new TextDecoder().decode(bytes).includes("orders");
+    await until(() => [...bucket.objects.values()].some(hasTopic), "the metadata");
+  }
+  await using _ = await startNode({ ...settings, "remote.storage.read.only": true });
+  lists.length = 0;
+  await until(() => lists.filter((prefix) => prefix.endsWith(".changes/")).length >= 20, "20 turns");
+  const ofPartitions = lists.filter((prefix) => prefix.includes("/orders-"));
+  assert.equal(ofPartitions.length, new Set(ofPartitions).size);
 });
