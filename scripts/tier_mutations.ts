@@ -39,7 +39,7 @@ const bugs: readonly Mutation[] = [
   {
     name: "tiers: take segments from behind a snapshot for copies",
     in: "PartitionTier.#reconcile",
-    find: "await discardDiverging(this.#reconciliation);",
+    find: "await discardDiverging(this.#parts);",
     replace: "",
     exactly: ["restored-cluster"],
   },

@@ -25,7 +25,8 @@ export interface MountedFile {
 
 export interface Mount {
   exists(path: string): Promise<boolean>;
-  list(path: string): Promise<MountEntry[]>;
+  /** The entries of a directory. Each takes a request of its own, so `isWanted` saves time. */
+  list(path: string, isWanted?: (name: string) => boolean): Promise<MountEntry[]>;
   readFile(path: string): Promise<Uint8Array>;
   /** Fills `target` from `position` of a file; resolves with the bytes read, fewer only at its end. */
   read(path: string, target: Uint8Array, position: number): Promise<number>;
@@ -55,9 +56,9 @@ class PromptMount implements Mount {
     return Promise.resolve(this.#disk.exists(path));
   }
 
-  async list(path: string): Promise<MountEntry[]> {
+  async list(path: string, isWanted = (_name: string) => true): Promise<MountEntry[]> {
     await Promise.resolve();
-    return this.#disk.list(path).map(({ name, isDirectory }) => {
+    return this.#disk.list(path).filter(({ name }) => isWanted(name)).map(({ name, isDirectory }) => {
       if (isDirectory) return { name, isDirectory };
       const file = `${path}/${name}`;
       return {

@@ -4,6 +4,7 @@ import { type Disk, DiskError } from "../platform/disk.ts";
 import { type Mount, type MountedFile, type MountEntry, mountOf } from "../platform/mount.ts";
 import { join, parentOf } from "../log/paths.ts";
 import {
+  type ListOptions,
   type ObjectContent,
   type ObjectRange,
   type ObjectStore,
@@ -70,18 +71,20 @@ export class FolderStore implements ObjectStore {
     });
   }
 
-  list(prefix: string): Promise<StoredObject[]> {
+  list(prefix: string, { after = "" }: ListOptions = {}): Promise<StoredObject[]> {
     return this.#try(`list ${prefix}`, async () => {
       const found: StoredObject[] = [];
-      await this.#walk(prefix, found);
+      await this.#walk(prefix, found, after);
       return found;
     });
   }
 
-  async #walk(prefix: string, found: StoredObject[]): Promise<void> {
-    for (const entry of await this.#entriesOf(this.#pathOf(prefix.slice(0, -1)))) {
+  async #walk(prefix: string, found: StoredObject[], after: string): Promise<void> {
+    // A name may be that of a directory, whose keys go on behind a slash.
+    const isWanted = (name: string) => `${prefix}${name}/\uffff` > after;
+    for (const entry of await this.#entriesOf(this.#pathOf(prefix.slice(0, -1)), isWanted)) {
       const key = prefix + entry.name;
-      if (entry.isDirectory) await this.#walk(`${key}/`, found);
+      if (entry.isDirectory) await this.#walk(`${key}/`, found, after);
       else found.push({ key, sizeBytes: entry.sizeBytes, storedMs: entry.modifiedMs });
     }
   }
@@ -93,8 +96,8 @@ export class FolderStore implements ObjectStore {
     });
   }
 
-  async #entriesOf(path: string): Promise<MountEntry[]> {
-    return await this.#mount.exists(path) ? await this.#mount.list(path) : [];
+  async #entriesOf(path: string, isWanted?: (name: string) => boolean): Promise<MountEntry[]> {
+    return await this.#mount.exists(path) ? await this.#mount.list(path, isWanted) : [];
   }
 
   remove(key: string): Promise<void> {

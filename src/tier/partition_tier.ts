@@ -13,12 +13,13 @@ import type { RetentionClock } from "../log/retention/retention_clock.ts";
 import type { Platform } from "../platform/platform.ts";
 import { DiskRelease } from "./disk_release.ts";
 import { fieldsOfId } from "./history/history.ts";
-import { continueBehindStore, discardDiverging, type Reconciliation } from "./history/reconcile.ts";
+import { continueBehindStore, discardDiverging } from "./history/reconcile.ts";
 import { NotWriterError, type StoreRights } from "./history/store_rights.ts";
 import { ListingSchedule } from "./listing_schedule.ts";
 import { LOG, type TieredPartition } from "./object_keys.ts";
 import { DamagedObjectError, type ObjectStore, StoreError } from "./object_store.ts";
 import type { ReadMemory } from "./read_memory.ts";
+import { recordLoss } from "./repair/accepted_loss.ts";
 import { StoreDamage, type TierState } from "./repair/store_damage.ts";
 import { copyNextSegment, uncopiedSegments } from "./segment_copier.ts";
 import type { SegmentEntry } from "./segment_manifest.ts";
@@ -197,7 +198,7 @@ export class PartitionTier {
       segments: this.#inForce.length,
       copyLagBytes: sum(closed.map(({ sizeBytes }) => sizeBytes)),
       copyLagSegments: closed.length,
-      missingOffsets: sum(this.#missing.map(({ from, to }) => to - from)),
+      missingOffsets: sum(this.missing.map(({ from, to }) => to - from)),
       failure: this.#failure ?? this.#describeDamage() ?? this.#release.failure,
       ...this.#copies,
       ...this.reads.counts,
@@ -223,7 +224,7 @@ export class PartitionTier {
   }
 
   /** The gaps, and the offsets before the partition's start whose deletion is not recorded. */
-  get #missing(): OffsetRange[] {
+  get missing(): OffsetRange[] {
     const [first] = this.#inForce;
     // Kafka records its deletions elsewhere.
     const isOfKafka = first !== undefined && fieldsOfId(first.segment.id) === null;
@@ -232,7 +233,7 @@ export class PartitionTier {
   }
 
   #describeDamage(): string | null {
-    return this.#damage.describe({ inForce: this.#inForce, missing: this.#missing });
+    return this.#damage.describe({ inForce: this.#inForce, missing: this.missing });
   }
 
   /** The offset behind the last record that was in the store since this broker leads; -1 when there was none. */
@@ -289,7 +290,7 @@ export class PartitionTier {
       await this.expire();
       await this.#repair();
       // An orphan may be the only copy of missing records, or of those that only this disk has.
-      const keepsOrphans = this.#missing.length > 0 || uncopiedSegments(log).length > 0;
+      const keepsOrphans = this.missing.length > 0 || uncopiedSegments(log).length > 0;
       await this.#stored.removeNeedless({ keepsOrphans });
     } finally {
       // A bucket may deny removals, and the disk must not fill up because of that.
@@ -317,14 +318,22 @@ export class PartitionTier {
     if (this.#owner.isLeader()) await this.#whenReconciled().catch(exceptOfStore);
   }
 
-  get #reconciliation(): Reconciliation {
-    const { log } = this.#owner;
-    const isLeader = () => !this.#isClosed && this.#owner.isLeader();
-    return { ...this.#context, log, isLeader, partition: this.#partition, stored: this.#stored };
+  /** For the functions that do parts of the work. The log may have moved since the last call. */
+  get #parts() {
+    return {
+      ...this.#context,
+      ...{
+        clock: this.#context.platform.clock,
+        partition: this.#partition,
+        stored: this.#stored,
+        log: this.#owner.log,
+      },
+      isLeader: () => !this.#isClosed && this.#owner.isLeader(),
+    };
   }
 
   async #findEnd(): Promise<void> {
-    await continueBehindStore(this.#reconciliation);
+    await continueBehindStore(this.#parts);
     this.#ledFrom = this.#owner.log.logEndOffset;
     this.#isEndUnknown = false;
   }
@@ -350,7 +359,7 @@ export class PartitionTier {
     if (this.#isClosed || !this.#owner.isLeader()) {
       throw new StoreError(`${this.#name} may have another leader`);
     }
-    await discardDiverging(this.#reconciliation);
+    await discardDiverging(this.#parts);
     // After an unclean election the log may end before the partition's start, and the records that it gets next would
     // count as deleted. So the partition begins there again.
     if (this.#stored.start > this.#ledFrom) await this.#stored.lowerStart(this.#ledFrom);
@@ -373,7 +382,7 @@ export class PartitionTier {
   }
 
   async #repair(): Promise<void> {
-    const state = (): TierState => ({ log: this.#owner.log, inForce: this.#inForce, missing: this.#missing });
+    const state = (): TierState => ({ log: this.#owner.log, inForce: this.#inForce, missing: this.missing });
     while (this.#stored.incomplete.size > 0 && !this.#isClosed && await this.#damage.repairNext(state())) {
       this.#loader.indexes.clear();
       this.#use();
@@ -396,19 +405,11 @@ export class PartitionTier {
    * and DiskError.
    */
   async copyNext(): Promise<boolean> {
-    const { log, isLeader } = this.#owner;
+    const { log } = this.#owner;
     if (!this.#isReconciled) return false;
     // The log may have moved to another directory, or begin later now.
     this.#use();
-    const copied = await copyNextSegment(log, {
-      ...{
-        ...this.#context,
-        clock: this.#context.platform.clock,
-        partition: this.#partition,
-        stored: this.#stored,
-      },
-      isWanted: () => !this.#isClosed && isLeader(),
-    });
+    const copied = await copyNextSegment(log, this.#parts);
     if (copied === null || this.#isClosed) return false;
     this.#copies.copies++;
     this.#copies.copiedBytes += copied.sizeBytes;
@@ -445,6 +446,23 @@ export class PartitionTier {
     await this.#whenReconciled();
     await this.#stored.raiseStart(offset);
     this.#use();
+  }
+
+  /** Goes on without the missing records, for this leader and all later ones. Throws StoreError. */
+  async acceptLoss(): Promise<void> {
+    await this.#whenReconciled();
+    for (const range of this.missing) {
+      // Such batches only wait for their manifest.
+      if (this.#damage.mayRepair({ inForce: this.#inForce, missing: [range] })) {
+        throw new StoreError(`${this.#name}: the records from offset ${range.from} on are being repaired`);
+      }
+      await recordLoss(this.#parts, range, this.#inForce);
+      this.#use();
+      this.#context.logger.warn("an operator has accepted a loss in remote storage", {
+        partition: this.#name,
+        ...range,
+      });
+    }
   }
 
   /** The first record whose timestamp is at or after `timestampMs`, of those that are in the store only. */

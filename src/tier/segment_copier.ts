@@ -20,7 +20,7 @@ export interface CopierParts extends RemovalParts {
   /** Resolves when so many bytes may be copied. */
   readonly copyTurn: (bytes: number) => Promise<void>;
   /** Whether this broker still leads the partition. */
-  readonly isWanted: () => boolean;
+  readonly isLeader: () => boolean;
 }
 
 /** The closed segments that wait for their copy. */
@@ -41,7 +41,7 @@ export async function copyNextSegment(log: PartitionLog, parts: CopierParts): Pr
   if (log.isBusy || segment === log.active || log.endOf(segment) > log.lastStableOffset) return null;
   if (!await isDue(log, segment, parts)) return null;
   await parts.copyTurn(segment.sizeBytes);
-  if (!parts.isWanted() || log.truncations !== truncations) return null;
+  if (!parts.isLeader() || log.truncations !== truncations) return null;
   if (log.damage !== null) {
     throw new StoreError(
       `the log is damaged, and is not copied: ${log.damage}; have a broker lead that has another replica`,
@@ -51,7 +51,7 @@ export async function copyNextSegment(log: PartitionLog, parts: CopierParts): Pr
   return await copySegment(store, {
     ...{ log, segment, brokerId, partition, isEncoded: parts.isEncoding },
     newId: (lastCrc) => stored.newId(lastCrc),
-    isWanted: () => parts.isWanted() && clock.monotonicMs() < untilMs,
+    isWanted: () => parts.isLeader() && clock.monotonicMs() < untilMs,
     // A sweep removes it later, if this node may not yet.
     remove: async (key, reason) => {
       if (rights.mayRemove(key)) await removeSegment(parts, key, reason);

@@ -34,7 +34,9 @@ export function segmentsInForce<S extends SegmentEntry>(
   lineage: Lineage,
 ): SegmentInForce<S>[] {
   const ordered = [...stored].sort((a, b) =>
-    lastEpoch(a) - lastEpoch(b) || startOf(a) - startOf(b) || b.endOffset - a.endOffset
+    lastEpoch(a) - lastEpoch(b) || startOf(a) - startOf(b) || b.endOffset - a.endOffset ||
+    // Records that come back after their loss was accepted count again.
+    Number(a.sizeBytes === 0) - Number(b.sizeBytes === 0)
   );
   const inForce: SegmentInForce<S>[] = [];
   let covering: SegmentEntry | null = null;

@@ -211,6 +211,23 @@ Deno.test("history: a partition whose only replica is lost goes on behind its st
   await untilLogged(node.node, "goes on behind its records in remote storage");
 });
 
+Deno.test("history: stored records stay when only the metadata log goes back, as after a loss of controllers", async () => {
+  const { folder, directory } = await stoppedNode();
+  const metadata = `${directory}/__cluster_metadata-0`;
+  const earlier = copyOf(metadata);
+  {
+    await using node = await run(folder, directory);
+    await node.write("", 3);
+    const terms = () => Deno.readTextFileSync(`${directory}/.sluice_remote_terms`).split("\n");
+    await eventually(() => assert.equal(terms().length, 2));
+  }
+  Deno.removeSync(metadata, { recursive: true });
+  cpSync(earlier, metadata, { recursive: true });
+  await using node = await run(folder, directory);
+  await node.at(EARLIEST, 0);
+  await eventually(async () => assert.deepEqual(await readTiered(node.client, place, 0), filled(0, 60)));
+});
+
 Deno.test("history: the store, the directory and the backups of the first release open whole", async () => {
   const unpacked = temporaryDirectory();
   const archive = new URL("../golden/sluice_first_store.tar.gz", import.meta.url).pathname;

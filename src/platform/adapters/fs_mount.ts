@@ -35,10 +35,10 @@ export class FsMount implements Mount {
     }
   }
 
-  async list(path: string): Promise<MountEntry[]> {
+  async list(path: string, isWanted = (_name: string) => true): Promise<MountEntry[]> {
     const names = await this.#run("list", path, () => resultOf<string[]>((done) => fs.readdir(path, done)));
     const entries: MountEntry[] = [];
-    for (const name of names.sort()) {
+    for (const name of names.filter(isWanted).sort()) {
       const file = `${path}/${name}`;
       const stats = await this.#run("stat", file, () => resultOf<fs.Stats>((done) => fs.stat(file, done)))
         .catch((error) => {

@@ -44,6 +44,8 @@ export class WriterStore extends StoreLayer implements StoreRights {
   #tentativeSinceMs = Infinity;
   /** The last renewal that was seen, and since when. */
   #seen: { readonly renewal: string; readonly sinceMs: number } | null = null;
+  /** The longest renewal interval in all claims that were seen: the former writer may have other configs. */
+  #slowestRenewalMs = 0;
   #damagedSinceMs = Infinity;
   /** The last term in which this process had the claim. */
   #claimedTerm = NO_TERM;
@@ -126,6 +128,7 @@ export class WriterStore extends StoreLayer implements StoreRights {
     const claim = await this.#read();
     if (!this.#parts.isInTouch()) throw new StoreError("this node is not in touch with its cluster");
     const { history } = this;
+    this.#slowestRenewalMs = Math.max(this.#slowestRenewalMs, claim?.renewalMs ?? 0, this.#parts.renewalMs());
     const isRenewed = claim !== null && claim.renewal !== this.#seen?.renewal;
     const isOwn = claim !== null && lastTermOf(claim) === history.current && claim.state !== "released";
     const decision = isOwn ? this.#continued(claim) : this.#decide(claim, history, isRenewed);
@@ -167,7 +170,7 @@ export class WriterStore extends StoreLayer implements StoreRights {
 
   /** A tentative claim is firm after a lease without an objection. */
   #continued({ state, takeover }: Decision): Decision {
-    const isOver = this.#nowMs - this.#tentativeSinceMs >= LEASE_RENEWALS * this.#parts.renewalMs();
+    const isOver = this.#nowMs - this.#tentativeSinceMs >= LEASE_RENEWALS * this.#slowestRenewalMs;
     return { state: isOver ? "firm" : state, takeover };
   }
 

@@ -85,11 +85,7 @@ export class StoreDamage {
   async repairNext(state: TierState): Promise<boolean> {
     const { stored, logger } = this.#parts;
     // The newest first: the markers of a segment's transactions may be in the next ones.
-    const [next] = [...stored.incomplete]
-      .filter(([key, { isRepairable }]) =>
-        isRepairable && !this.#unusable.has(key) && this.#isNeeded(key, state)
-      )
-      .sort(([a], [b]) => baseOffsetOf(b) - baseOffsetOf(a));
+    const [next] = this.#repairable(state).sort(([a], [b]) => baseOffsetOf(b) - baseOffsetOf(a));
     if (next === undefined) return false;
     const [key, { objects }] = next;
     try {
@@ -113,8 +109,19 @@ export class StoreDamage {
     return true;
   }
 
+  /** Whether batches without a manifest may have some of the missing records. */
+  mayRepair(state: Omit<TierState, "log">): boolean {
+    return this.#repairable(state).some(([key]) => this.#parts.stored.get(key) === undefined);
+  }
+
+  #repairable(state: Omit<TierState, "log">) {
+    return [...this.#parts.stored.incomplete].filter(([key, { isRepairable }]) =>
+      isRepairable && !this.#unusable.has(key) && this.#isNeeded(key, state)
+    );
+  }
+
   /** Batches without a manifest are usually those of a failed copy. They count only where records are missing. */
-  #isNeeded(key: string, { inForce, missing }: TierState): boolean {
+  #isNeeded(key: string, { inForce, missing }: Omit<TierState, "log">): boolean {
     const { stored } = this.#parts;
     const known = stored.get(key);
     if (known !== undefined) return known.endOffset > stored.start;

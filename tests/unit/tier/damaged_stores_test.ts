@@ -135,6 +135,23 @@ Deno.test("tier: missing batches are named and not passed over, and count again 
   }
 });
 
+Deno.test("tier: an accepted loss lets all leaders read on, and keeps the other records", async () => {
+  const { objects, leader, keys } = await storedPartition();
+  for (const key of keys(LOG).filter((_, at) => at % 2 === 0)) objects.delete(key);
+  objects.delete(keys(MANIFEST)[3]!);
+  objects.delete(keys(SUMMARY)[0]!);
+  const tier = leader();
+  await tier.whenLoaded();
+  await assert.rejects(tier.acceptLoss(), /from offset 20 on are being repaired/);
+  await work(tier);
+  await tier.acceptLoss();
+  for (const one of [tier, leader()]) {
+    await work(one);
+    assert.deepEqual([one.startOffset, one.sample.failure], [10, null]);
+    assert.deepEqual(await readStored(one, 10, 40), [...range(10, 20), ...range(30, 40)]);
+  }
+});
+
 Deno.test("tier: batches that are cut short are named", async () => {
   const { objects, leader, keys } = await storedPartition();
   objects.set(keys(LOG)[1]!, objects.get(keys(LOG)[1]!)!.subarray(0, 100));
