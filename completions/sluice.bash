@@ -1279,7 +1279,7 @@ __sluice_words() {
       case $prev in
         *) case $cur in
           -*) words="-h --help" ;;
-          *) words="broker controller topic produce consume group schema config user transaction acl quota cluster certificate log stream bench doctor context demo help completions running clustering sizing remote-storage buckets security monitoring backup upgrading troubleshooting migrating exactly-once streams rest schema-registry limits configs metrics" ;;
+          *) words="broker controller topic produce consume group schema config user transaction acl quota cluster certificate log stream bench doctor context demo help completions clients scripting consumer-groups retention testing running clustering sizing remote-storage buckets security monitoring backup upgrading troubleshooting migrating exactly-once streams rest schema-registry limits configs metrics" ;;
         esac ;;
       esac ;;
     "completions "*)

@@ -21,6 +21,7 @@ export interface CommandOptions extends TrialOptions {
 
 /** A command that runs until it is stopped. */
 export interface Service {
+  readonly pid: number;
   /** The first line of its standard output. */
   firstLine(): Promise<string>;
   /** Throws unless it ends in order. */
@@ -87,6 +88,7 @@ export class Session implements AsyncDisposable {
     const failure = async (what: string) =>
       new Error(`sluice ${line} ${what}: ${(await errors).slice(-2_000)}`);
     return {
+      pid: child.pid,
       async firstLine() {
         return await within(first.promise) ?? await Promise.reject(await failure("did not start"));
       },

@@ -10,8 +10,33 @@ export interface ManualPage {
   load(): Promise<{ readonly default: string }>;
 }
 
-/** In the order in which somebody needs them who runs a first cluster. */
+/** First the pages for those who write programs, then in the order in which an operator needs them. */
 export const manualPages: readonly ManualPage[] = [
+  {
+    name: "clients",
+    brief: "Connecting from Java, Go, Python and JavaScript",
+    load: () => import("./clients.md", { with: { type: "text" } }),
+  },
+  {
+    name: "scripting",
+    brief: "Producing and consuming in scripts",
+    load: () => import("./scripting.md", { with: { type: "text" } }),
+  },
+  {
+    name: "consumer-groups",
+    brief: "Sharing partitions, lag, and reading again",
+    load: () => import("./consumer-groups.md", { with: { type: "text" } }),
+  },
+  {
+    name: "retention",
+    brief: "Which records stay: retention and compaction",
+    load: () => import("./retention.md", { with: { type: "text" } }),
+  },
+  {
+    name: "testing",
+    brief: "A broker inside your tests",
+    load: () => import("./testing.md", { with: { type: "text" } }),
+  },
   {
     name: "running",
     brief: "Settings, services, containers, and what survives a crash",

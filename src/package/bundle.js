@@ -67,12 +67,15 @@ async function make(folder, source) {
     unfinished = fs.mkdtempSync(`${folder}-`);
     // mkdtemp lets only its own user in.
     fs.chmodSync(unfinished, 0o755);
-    // Minifying saves memory in a broker that runs for long. A test would wait for it.
+    // The command is worth a small bundle with its libraries. A test would wait for that, so the other entries import
+    // their libraries where they can find them: within the package.
     const minify = source === "main.ts";
+    const external = !minify && folder.startsWith(root) ? [/^@?[a-z][\w.-]*(\/|$)/] : [];
     const { build } = await import("rolldown");
     await build({
       cwd: root,
       input: { [source]: join(root, source) },
+      external,
       platform: "node",
       tsconfig: false,
       moduleTypes: { ".md": "text" },

@@ -302,3 +302,26 @@ Deno.test("cores: the certificate needs only the advertised name, not that of th
   });
   await assertAllAlive(broker);
 });
+
+Deno.test("cores: options that cannot work with several brokers are refused at once", async () => {
+  for (
+    const [flags, reason] of [
+      [["--read-only-from", "file:///absent"], /broker\.cores=2 is not supported on a node that only reads/],
+      [["--advertise", "127.0.0.1:65535"], /advertised\.listeners: .*:655\d\d" is not a listener/],
+    ] as const
+  ) {
+    const words = [
+      "broker",
+      "--cores",
+      "2",
+      "--ephemeral",
+      "--http",
+      "off",
+      "--listen",
+      `127.0.0.1:${freePort()}`,
+    ];
+    const { code, stderr } = await runSluice([...words, ...flags]);
+    assert.match(stderr, reason);
+    assert.equal(code, 2);
+  }
+});

@@ -101,7 +101,7 @@ export async function runProduce(options: ProduceOptions, context: CliContext): 
       ExitCode.INTERRUPTED,
     );
   }
-  await tell(context, `${withCommas(tally.stored)} records stored`);
+  await tell(context, `${withCommas(tally.stored)} record${tally.stored === 1 ? "" : "s"} stored`);
   return isInterrupted ? ExitCode.INTERRUPTED : ExitCode.DONE;
 }
 

@@ -21,6 +21,14 @@ export function needsSeveral(config: BrokerConfig, context: CliContext): boolean
     if (config.statics.get("broker.cores")?.origin !== "flag") return false;
     throw new UsageError("--cores: a node without the role broker serves from one core");
   }
+  if (config.get("remote.storage.read.only") && wantedCores(config, context) > 1) {
+    throw new UsageError(
+      `broker.cores=${
+        config.get("broker.cores")
+      } is not supported on a node that only reads remote storage; ` +
+        "expected --cores 1, and one such node for each core",
+    );
+  }
   const others = otherCores(config, context.platform.disk);
   if (others.length > 0 && !config.statics.has("broker.cores")) {
     const count = others.length + 1;

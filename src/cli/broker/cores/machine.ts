@@ -18,7 +18,7 @@ import type { Run } from "../run.ts";
 import { wantedCores } from "./core_count.ts";
 import { Member, shownAddresses } from "./member.ts";
 import { otherCores, removeData } from "./member_data.ts";
-import { firstSettings, httpWish, otherSettings, withSettings } from "./member_settings.ts";
+import { firstSettings, httpWish, listenerSettings, otherSettings, withSettings } from "./member_settings.ts";
 import { Ports } from "./ports.ts";
 import { routesTo } from "./routes.ts";
 
@@ -60,6 +60,7 @@ export class Machine {
 
   /** Resolves when all brokers serve that can. Throws when the first one cannot. */
   async start(): Promise<void> {
+    this.#planRoutes();
     await this.#add(1).start();
     await this.#grow();
     this.#isStarted = true;
@@ -72,6 +73,20 @@ export class Machine {
       configuredListeners(this.#config, role)
     );
     this.#ports.reserve([...listeners, ...(http === null ? [] : [http])].map(({ address }) => address.port));
+    const registries = this.#config.get("schema.registry.listeners");
+    this.#ports.reserve(registries.map((url) => Number(/:(\d+)\/?$/.exec(url)?.[1])));
+  }
+
+  /**
+   * Chooses the ports of all brokers, or throws `UsageError`. The first broker starts its stream programs before the
+   * others serve, and these get their routes only once.
+   */
+  #planRoutes(): void {
+    const hostName = this.#context.process.hostName();
+    for (let core = 2; core <= wantedCores(this.#config, this.#context); core++) {
+      const own = withSettings(this.#config, listenerSettings(this.#config, core, this.#ports));
+      this.#route(core, routesTo(own, { ready: undefined, hostName }));
+    }
   }
 
   /** Starts the configured brokers, and those that still have data. */

@@ -56,12 +56,8 @@ export function firstSettings(config: BrokerConfig, ports: Ports): MemberSetting
   return settings;
 }
 
-/** Another broker has its own id, ports and directories, and joins the first one, which is at `first`. */
-export function otherSettings(
-  config: BrokerConfig,
-  core: number,
-  { ports, first }: { readonly ports: Ports; readonly first: Address },
-): MemberSettings {
+/** The listeners of another broker than the first. */
+export function listenerSettings(config: BrokerConfig, core: number, ports: Ports): MemberSettings {
   const listeners = configuredListeners(config, "broker").map((one) => ({
     ...one,
     port: ports.of(core, one),
@@ -72,6 +68,18 @@ export function otherSettings(
       ? []
       : [`${name}://${formatAddress({ ...advertised, port: advertised.port + port - address.port })}`]
   );
+  return {
+    "listeners": listeners.map((one) => listenerText(one, one.port)).join(),
+    "advertised.listeners": advertised.length === 0 ? null : advertised.join(),
+  };
+}
+
+/** Another broker has its own id, ports and directories, and joins the first one, which is at `first`. */
+export function otherSettings(
+  config: BrokerConfig,
+  core: number,
+  { ports, first }: { readonly ports: Ports; readonly first: Address },
+): MemberSettings {
   const metadata = config.get("metadata.log.dir");
   return {
     "node.id": null,
@@ -79,8 +87,7 @@ export function otherSettings(
     "process.roles": "broker",
     "cluster.join": formatAddress(first),
     "controller.listen": null,
-    "listeners": listeners.map((one) => listenerText(one, one.port)).join(),
-    "advertised.listeners": advertised.length === 0 ? null : advertised.join(),
+    ...listenerSettings(config, core, ports),
     "ephemeral": "false",
     "log.dirs": directoriesOf(config).map((one) => memberDirectory(one, core)).join(),
     "metadata.log.dir": metadata === null ? null : memberDirectory(metadata, core),

@@ -1,0 +1,191 @@
+/**
+ * Every command of the README and the manual runs. A page without a scene gets a broker with the topic `orders`; a
+ * scene adds what a page assumes, and names each command that cannot run here.
+ */
+
+import { root } from "../../scripts/checks/check.ts";
+import { hasProgram } from "../../scripts/runtimes.ts";
+import { manualPages } from "../../src/manual/pages.ts";
+import { commandsIn, hasNamespaces, runPage, type Scene } from "../harness/manual_script.ts";
+import { javaClassPath } from "./clients/java.ts";
+
+const BROKER = "serve 'sluice broker'";
+const ORDERS =
+  `sluice topic create orders -p 3; echo '{"customer":"ann","total":250}' | sluice produce orders`;
+const AVRO = `echo '{"type":"record","name":"Order","fields":[{"name":"id","type":"long"}]}' >order.avsc`;
+const SEGMENT = "sluice-data/orders-0/00000000000000000000.log";
+const THREE_NODES = `${BROKER}
+  for n in 2 3; do serve "sluice broker --listen 127.0.0.1:909$((n * 2)) --data-dir node-$n --join 127.0.0.1:9092"; done`;
+const OTHER_MACHINE = "needs another machine";
+
+/** A folder takes the place of the bucket, and loopback that of other hosts. */
+const EVERYWHERE = [
+  [/s3:\/\/(archive\/kafka|BUCKET\/PREFIX)/g, "file://$PWD/archive"],
+  [/\/var\/lib\/(sluice|kafka)/g, "sluice-data"],
+  [/(broker|kafka-1)\.example/g, "localhost"],
+] as const;
+
+/** Leaves the data of a stopped node whose records are in the store. */
+const STORED =
+  `serve "sluice broker --set remote.storage.url=file://$PWD/archive --set remote.storage.backup.interval.ms=1000 \\
+    --set remote.log.manager.task.interval.ms=200 --set log.retention.check.interval.ms=200 --set log.initial.task.delay.ms=0"
+  sluice topic create old -c remote.storage.enable=true -c segment.ms=100 -c local.retention.ms=100
+  echo one | sluice produce old
+  eventually sh -c 'test -z "$(find sluice-data -path "*/old-0/00000000000000000000.log")"'
+  eventually sh -c 'ls archive | grep -v -e clusters -e old-'
+  stop`;
+
+const SCENES: Readonly<Record<string, Scene | (() => Promise<Scene>)>> = {
+  README: {
+    setup:
+      `${AVRO}; echo 'import { stream } from "sluice/stream"; stream("orders", { value: "text" }).to("payments");' >large.ts`,
+    skip: [[/^npm install/, "install_test.ts runs it"], [/task ok/, "it runs this test"]],
+    replace: [[/FILE/g, SEGMENT], [/--cores all/g, "--cores 2 --data-dir two"]],
+  },
+  clients: clientsScene,
+  scripting: { setup: BROKER },
+  "consumer-groups": { setup: BROKER },
+  retention: { setup: BROKER },
+  testing: {
+    setup:
+      `mkdir node_modules; ln -s ${root} node_modules/sluice; ln -s ${root}node_modules/kafkajs node_modules`,
+  },
+  running: {
+    skip: [[/^(systemctl|journalctl)/, "needs systemd"], [/^docker/, "needs Docker and a registry"]],
+    before: [[/config list/, `stop; ${BROKER}`]],
+    replace: [[/--cores all/g, "--cores 2"]],
+  },
+  sizing: { replace: [[/--cores all/g, "--cores 2"]] },
+  clustering: {
+    skip: [[/# on [abc]$/, OTHER_MACHINE]],
+    replace: [[/NODE/g, "4"]],
+    before: [[
+      /drain NODE/,
+      "serve 'sluice broker --listen 127.0.0.1:9098 --data-dir node-4 --join 127.0.0.1:9092'",
+    ]],
+  },
+  "remote-storage": {
+    before: [[/--read-only-from/, `stop; rm -r sluice-data archive; ${STORED}`]],
+  },
+  buckets: { skip: [[/\.example/, OTHER_MACHINE]] },
+  security: {
+    setup: "echo admin:secret >users.txt",
+    skip: [[/^sluice user$/, "names a group of commands"]],
+    env: { SLUICE_PASSWORD: "secret", SLUICE_NEW_PASSWORD: "other" },
+    replace: [
+      [/,10\.0\.0\.1/g, ""],
+      [/0\.0\.0\.0(.*# on node-(\d))/g, "127.0.0.1$2$1"],
+      [/# on node-(\d)/g, "--data-dir data/$1 --http off"],
+      [/node-(\d)/g, "127.0.0.1$1"],
+    ],
+    before: [
+      [/certificate node-1 .* --client/, "stop; rm -r certificates"],
+      [/certificate node-1 node-2 node-3$/, "stop; rm -r certificates data"],
+      [
+        /acl add alice/,
+        `stop; rm -r sluice-data; serve 'sluice broker --set super.users=User:ANONYMOUS \\
+        --set authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer'`,
+      ],
+    ],
+  },
+  monitoring: { setup: BROKER, skip: [[/^docker/, "needs Docker and a registry"]] },
+  backup: {
+    setup: `${BROKER}; ${ORDERS}; sluice consume orders --group billing --exit
+      ${AVRO}; sluice schema register bills-value order.avsc`,
+    replace: [[/^systemctl stop sluice/g, "stop"], [/^systemctl start sluice/g, BROKER]],
+    before: [
+      [/schema import/, `stop; rm -r sluice-data; ${BROKER}`],
+      [/cluster recover/, `stop; rm -r sluice-data; ${STORED}; rm -r sluice-data`],
+    ],
+  },
+  upgrading: {
+    setup: BROKER,
+    replace: [[/^systemctl stop sluice/g, "stop"], [/^systemctl start sluice/g, BROKER]],
+  },
+  troubleshooting: {
+    setup: `${THREE_NODES}; ${ORDERS}`,
+    replace: [
+      [/^sluice broker .*/g, "serve '$& --data-dir alone --http off'"],
+      [/:9092/g, ":9192"],
+      [/DIRECTORY\/meta/g, "empty/meta"],
+      [/DIRECTORY/g, "sluice-data"],
+      [/FILE/g, "$(ls sluice-data/__cluster_metadata-0/*.log)"],
+    ],
+    before: [
+      [/^touch/, "mkdir empty"],
+      [/verify s3:/, `stop; rm -r sluice-data node-?; ${STORED}; rm -r sluice-data; ${THREE_NODES}`],
+      [
+        /cluster recover DIRECTORY$/,
+        `eventually sh -c 'test "$(sluice cluster quorum -o json | grep -c "isVoter.*true")" = 3'; crash`,
+      ],
+    ],
+  },
+  migrating: {
+    setup: "echo log.dirs=sluice-data >server.properties",
+    skip: [[/^kafka-server-stop/, "kafka_takeover_test.ts stops a real Kafka"]],
+    before: [[/cluster handover/, `sluice topic create __remote_log_metadata; stop; ${STORED}`]],
+  },
+  "exactly-once": {
+    setup: `${BROKER}; (echo one; sleep infinity) | sluice produce orders --transaction &
+      eventually sh -c 'sluice transaction list | grep Ongoing'`,
+    replace: [[/ ID$/g, ' "$(sluice transaction list | cut -f1)"']],
+  },
+  streams: {
+    setup: BROKER,
+    before: [
+      [/--dead-letter-topic/, "sluice stream remove large; sluice topic create failed-orders"],
+      [
+        /consume failed-orders/,
+        "echo torn | sluice produce orders; sluice stream run large.ts --dead-letter-topic failed-orders &",
+      ],
+    ],
+  },
+  rest: { setup: BROKER, replace: [[/curl (?!-s )/g, "curl -sS --fail-with-body "]] },
+  "schema-registry": {
+    setup: AVRO,
+    replace: [[/curl /g, "curl -sS --fail-with-body "]],
+    before: [[/topic create orders/, "sluice topic delete orders"]],
+  },
+};
+
+/** Installs nothing: the clients are those of the other tests. */
+async function clientsScene(): Promise<Scene> {
+  const jars = hasProgram("mvn") ? await javaClassPath() : "";
+  if (jars === null) throw new Error("Maven cannot resolve Kafka's Java client");
+  const franz = `${root}tests/interop/secure/franz`;
+  const hasGo = hasProgram("go", ["version"]);
+  const downloads = (name: string) =>
+    new Deno.Command("go", {
+      args: ["mod", "download", `-modfile=${name}.mod`],
+      cwd: franz,
+      env: { GOTOOLCHAIN: "local" },
+    })
+      .outputSync().success;
+  const module = hasGo ? ["newest", "go"].find(downloads) : undefined;
+  const python = Deno.env.get("SLUICE_PYTHON") ?? "/usr/bin/python3";
+  return {
+    setup: `${BROKER}; mkdir libs node_modules; ln -s ${root}node_modules/kafkajs node_modules
+      for jar in ${jars.replaceAll(":", " ")}; do ln -s "$jar" libs; done
+      ${hasGo ? `cp ${franz}/${module}.mod go.mod; cp ${franz}/${module}.sum go.sum` : ""}`,
+    env: { GOTOOLCHAIN: "local", GOPROXY: "off" },
+    // Java's logging library says that it has no backend.
+    replace: [[/^python3/g, python], [/Hello\.java$/g, "$& 2>/dev/null"]],
+    skip: [
+      ...(jars === "" ? [[/^java/, "needs Maven"] as const] : []),
+      ...(hasGo ? [] : [[/^go/, "needs Go"] as const]),
+    ],
+  };
+}
+
+const ignore = !hasNamespaces();
+
+for (const name of ["README", ...manualPages.map(({ name }) => name)]) {
+  const page = Deno.readTextFileSync(name === "README" ? `${root}README.md` : `${root}src/manual/${name}.md`);
+  // The reference names commands only in its explanations.
+  if (name === "configs" || commandsIn(page).length === 0) continue;
+  Deno.test(`the commands of ${name} run`, { ignore }, async () => {
+    const given = SCENES[name] ?? { setup: `${BROKER}; ${ORDERS}` };
+    const scene = typeof given === "function" ? await given() : given;
+    await runPage(page, { ...scene, replace: [...scene.replace ?? [], ...EVERYWHERE] });
+  });
+}
