@@ -8,9 +8,13 @@
 import type { LogContext } from "../log_context.ts";
 import { join } from "../paths.ts";
 
-/** How much of a file goes at once, and how long others then have the disk and the loop for themselves. */
-export const PIECE_BYTES = 512 * 1024;
-const PAUSE_MS = 4;
+/**
+ * Files are cut at multiples of this size, that of the largest page in Linux's cache. A cut inside a page fills its
+ * rest with zeros, and a socket that was given this page by sendfile would then deliver the zeros.
+ */
+export const PIECE_BYTES = 2 * 1024 * 1024;
+/** How long others have the disk and the loop for themselves after each piece. */
+const PAUSE_MS = 16;
 
 /** Shrinks a file piece by piece while `isWanted` allows it. Throws DiskError. */
 export async function shrinkGradually(
@@ -22,8 +26,8 @@ export async function shrinkGradually(
   if (!disk.exists(path) || disk.fileSize(path) <= PIECE_BYTES) return;
   const file = disk.open(path);
   try {
-    for (let size = file.size - PIECE_BYTES; size > 0 && isWanted(); size -= PIECE_BYTES) {
-      await file.shrink(size);
+    for (let pieces = Math.ceil(file.size / PIECE_BYTES) - 1; pieces > 0 && isWanted(); pieces--) {
+      await file.shrink(pieces * PIECE_BYTES);
       await timers.sleep(PAUSE_MS);
     }
   } finally {
