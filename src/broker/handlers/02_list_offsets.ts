@@ -164,8 +164,13 @@ function lookUp(
   }
 }
 
-async function search({ tier, log }: Partition, timestamp: Long): Promise<TimestampSearch> {
-  return await tier?.offsetForTimestamp(timestamp) ?? await offsetForTimestamp(log, timestamp);
+async function search(partition: Partition, timestamp: Long): Promise<TimestampSearch> {
+  const { tier, log, log: { logStartOffset } } = partition;
+  const stored = await tier?.offsetForTimestamp(timestamp) ?? null;
+  if (stored !== null) return stored;
+  const local = await offsetForTimestamp(log, timestamp);
+  // A segment that the disk gave up meanwhile was in neither search.
+  return tier !== null && log.logStartOffset !== logStartOffset ? await search(partition, timestamp) : local;
 }
 
 /** An offset that begins or ends something. */
