@@ -97,7 +97,7 @@ const replication: readonly Mutation[] = [
   },
   {
     name: "replication: acknowledge whatever the followers have lost",
-    in: "Partition.update",
+    in: "Partition.#takeRole",
     find: "this.#waiters.onLost()",
     replace: "this.#waiters.onReached(Infinity)",
   },
@@ -179,8 +179,8 @@ const replication: readonly Mutation[] = [
     // Or only who hears of two elections at once, and of himself in both, would have any progress to keep.
     and: [{
       in: "Partition.#takeRole",
-      find: "{ this.#leading = null; return; }",
-      replace: "return;",
+      find: "else this.#leading = null;",
+      replace: "",
     }],
   },
   {

@@ -35,13 +35,13 @@ const log: readonly Mutation[] = [
   },
   {
     name: "transactions: forget at a restart which were aborted",
-    in: "findSegments",
-    find: "if (known.has(offsetName(baseOffset) + TXN_INDEX_SUFFIX)) loadAbortedTxns(context, segment);",
+    in: "FoundSegments.#segmentAt",
+    find: "if (names.has(offsetName(baseOffset) + TXN_INDEX_SUFFIX)) this.#loadAbortedTxns(segment);",
     replace: "",
   },
   {
     name: "transactions: do not look in a recovery for what was aborted",
-    in: "recoverSegment",
+    in: "scanAndIndex",
     find: "hasMarkers ? null : new TxnIndex()",
     replace: "new TxnIndex()",
   },

@@ -153,6 +153,14 @@ const groups: Readonly<Record<string, readonly Alert[]>> = {
       summary: "{{ $labels.instance }}: {{ $labels.directory }} failed",
       description: "Its replicas cannot be used. Replace the disk and start the broker again.",
     },
+    {
+      name: "SluiceRecordsMissing",
+      expr: "sluice_broker_damaged_replicas > 0",
+      lasts: "5m",
+      severity: "critical",
+      summary: "{{ $labels.instance }}: {{ $value }} replicas lack records",
+      description: "No copy was found so far. `sluice doctor` names the offsets.",
+    },
   ],
   "sluice-clients": [
     {

@@ -23,7 +23,6 @@ import type { Handler } from "../server/registry.ts";
 import { AutoTopics } from "./auto_topics.ts";
 import { peerAddress } from "./broker_address.ts";
 import type { BrokerContext } from "./context.ts";
-import { DamagedReplicas } from "./damaged_replicas.ts";
 import { ControllerChannel } from "./controller_channel.ts";
 import { DiskGuard } from "./disk_guard.ts";
 import { FetchSessions } from "./fetch/session.ts";
@@ -43,6 +42,8 @@ import { MetadataPublisher } from "./metadata_publisher.ts";
 import type { Partition } from "./partition.ts";
 import { Peers } from "./peers.ts";
 import { ProducerIds } from "./producer_ids.ts";
+import { DamagedReplicas } from "./repair/damaged_replicas.ts";
+import { OtherReplicas } from "./repair/other_replicas.ts";
 import { type ReplicaEvents, ReplicaManager } from "./replica_manager.ts";
 import { Replication } from "./replication/replication.ts";
 import { SchemaChecks } from "./schema_checks.ts";
@@ -146,7 +147,17 @@ export class Broker {
     // A marker waits until it is replicated, and nothing else should wait with it.
     const markerPeers = this.#newPeers("markers", metadata);
     const verifierPeers = this.#newPeers("transactions", metadata);
-    this.#peers = [markerPeers, verifierPeers];
+    const repairPeers = this.#newPeers("repair", metadata);
+    this.#peers = [markerPeers, verifierPeers, repairPeers];
+    const isPeerAlive = (id: NodeId) => isAlive(metadata.image, id);
+    this.#damaged = new DamagedReplicas({
+      ...{ logger, clock, timers, logs: options.logs, isAlive: isPeerAlive },
+      others: new OtherReplicas({ peers: repairPeers, timers, logger, isAlive: isPeerAlive }),
+      onChanged: (partition) => {
+        this.#follow(partition);
+        this.#assignments.tell(partition);
+      },
+    });
     this.#context = this.#newContext({ metadata, channel, replicas, markerPeers, verifierPeers });
     this.#publisher = new MetadataPublisher({
       context: this.#context,
@@ -169,16 +180,6 @@ export class Broker {
       slowMs: () => config.get("log.dir.slow.ms"),
       onChange: () => this.#lifecycle?.tell(),
     });
-    this.#damaged = new DamagedReplicas({
-      logger,
-      isAlive: (id) => isAlive(metadata.image, id),
-      tellDirectory: (partition) => this.#assignments.tell(partition),
-      renew: (partition) => {
-        replicas.renew(partition);
-        const renewed = replicas.find(partition.topic, partition.index);
-        if (renewed !== undefined) this.#assignments.tell(renewed);
-      },
-    });
     const { nodeId, isInTouch } = this.#context;
     const tellController = () => this.#lifecycle?.tell();
     const parts = { nodeId, config, logger, platform, replicas, metadata, isInTouch, tellController };
@@ -192,9 +193,7 @@ export class Broker {
     return {
       onIsrWish: (partition) => this.#replication.isr.onWish(partition),
       onRole: (partition) => {
-        const { fetchers } = this.#replication;
-        if (this.#damaged.isReplaced(partition)) fetchers.onGone(partition);
-        else fetchers.onRole(partition);
+        this.#follow(partition);
         this.#tiering?.onRole(partition);
       },
       onLateRole: (partition) => this.#onLateRole(partition),
@@ -208,7 +207,7 @@ export class Broker {
         this.#replication.fetchers.onGone(partition);
         this.#tiering?.onGone(partition);
       },
-      onDamaged: (partition) => this.#damaged.onDamaged(partition),
+      onDamaged: (partition) => this.#damaged.look(partition),
       onExpired: (partition) => this.#replication.fetchers.onExpired(partition),
       onMoved: (partition) => this.#assignments.tell(partition),
     };
@@ -243,6 +242,7 @@ export class Broker {
       metadata,
       channel,
       replicas,
+      damaged: this.#damaged,
       rates: new PartitionRates(platform, () => replicas.partitions()),
       slowDirectories: () => this.#slowDisks.paths,
       logMoves: new LogMoves({ config, logger, clock, logs, replicas, diskGuard }),
@@ -367,7 +367,7 @@ export class Broker {
     this.#replication.onBrokers(change.brokers);
     for (const peers of this.#peers) peers.onBrokers(change.brokers);
     this.#assignments.onMetadata(change);
-    this.#damaged.onMetadata(change);
+    if (change.brokers.size > 0) this.#damaged.wake();
     this.#tiering?.onMetadata(change);
     // Other brokers may be able to take over new partitions.
     if (change.topics.size > 0 && this.#directories().full.length > 0) this.#lifecycle?.tell();
@@ -403,9 +403,17 @@ export class Broker {
     }));
   }
 
-  /** A partition has only now taken the role that the metadata gave it before. */
+  /** Lets a follower fetch, unless its damage forbids that. */
+  #follow(partition: Partition): void {
+    const { fetchers } = this.#replication;
+    this.#damaged.look(partition);
+    if (this.#damaged.mayFollow(partition)) fetchers.onRole(partition);
+    else fetchers.onGone(partition);
+  }
+
+  /** A partition has taken up or suspended the role that the metadata gave it before. */
   #onLateRole(partition: Partition): void {
-    this.#replication.fetchers.onRole(partition);
+    this.#follow(partition);
     this.#context.groups.shards.onRole(partition);
     this.#context.transactions.shards.onRole(partition);
     this.#tiering?.onRole(partition);
@@ -488,6 +496,7 @@ export class Broker {
     this.#context.transactions.shards.close();
     for (const peers of this.#peers) peers.close();
     this.#context.replicas.close();
+    this.#damaged.wake();
     this.#context.metadata.close();
     this.#context.channel.close();
     this.#heartbeats.close();

@@ -16,6 +16,7 @@ import type { LogMoves } from "./log_moves.ts";
 import type { PartitionRates } from "./metrics/partition_rates.ts";
 import type { MetadataCache } from "./metadata_cache.ts";
 import type { ProducerIds } from "./producer_ids.ts";
+import type { DamagedReplicas } from "./repair/damaged_replicas.ts";
 import type { ReplicaManager } from "./replica_manager.ts";
 import type { RegisteredSchemas } from "../schemas/registered.ts";
 import type { SchemaChecks } from "./schema_checks.ts";
@@ -33,6 +34,7 @@ export interface BrokerContext {
   readonly metadata: MetadataCache;
   readonly descriptions: TopicDescriptions;
   readonly replicas: ReplicaManager;
+  readonly damaged: DamagedReplicas;
   readonly logMoves: LogMoves;
   readonly rates: PartitionRates;
   /** The log directories with slow disks. */

@@ -2,7 +2,8 @@
  * One partition with a replica on this broker: its log, leader, replicas in sync and high watermark, up to which
  * consumers may read and acks=all is confirmed. A leader with followers has a {@link LeaderState}; a single replica
  * does without. A follower gets its records from the fetcher of its leader, which also truncates the log where it
- * differs. While a log is being truncated this broker does not lead the partition yet, whatever the metadata say.
+ * differs. While a log is being truncated, or may lack records that other replicas have at its end, this broker does
+ * not lead the partition yet, whatever the metadata say.
  */
 
 import { assert } from "../core/assert.ts";
@@ -27,6 +28,9 @@ import type { FollowerFetch } from "./replication/follower_progress.ts";
 import { type IsrMember, type LeaderPoint, LeaderState } from "./replication/leader_state.ts";
 
 const SINGLE_REPLICA = 1;
+/** A follower that starts fetches before it serves requests; Kafka and older releases never answer for a repair. */
+const AHEAD_TIMEOUT_MS = 10_000;
+const NOBODY: readonly NodeId[] = [];
 
 export class Partition {
   readonly topic: string;
@@ -49,7 +53,14 @@ export class Partition {
   #alone = false;
   /** The followers of this leader; null on a follower and on the only replica. */
   #leading: LeaderState | null = null;
-  #cutting = false;
+  /** Resolves when the current cut has ended; null while there is none. */
+  #cutting: Promise<void> | null = null;
+  #isPaused = false;
+  #isEndCheckDue = false;
+  /** The replicas whose ends were compared with that of this log, or could not be, since this broker was elected. */
+  #comparedWith: readonly NodeId[] = NOBODY;
+  /** The last follower that had more than this leader, and until when the check waits for its answer. */
+  #ahead: { readonly id: NodeId; readonly untilMs: number } | null = null;
   #closed = false;
 
   constructor(
@@ -65,7 +76,9 @@ export class Partition {
     this.#context = context;
     this.#state = state;
     this.#settings = settings;
-    log.listen({ onExpired: () => this.#onExpired(), onOffline: () => this.fetches.onLogChanged() });
+    const onDamaged = () => context.onDamaged(this);
+    const onOffline = () => (this.fetches.onLogChanged(), onDamaged());
+    log.listen({ onExpired: () => this.#onExpired(), onOffline, onDamaged });
     this.#takeRole(null);
   }
 
@@ -73,7 +86,7 @@ export class Partition {
     return this.#log;
   }
 
-  /** Switches to the complete copy of its log in another log directory. */
+  /** Switches to the complete copy of its log in another log directory, or to the log that was opened again. */
   useLog(copy: PartitionLog): void {
     this.#log = copy;
     // Requests that waited for the old disk wait for that of the copy now.
@@ -135,7 +148,21 @@ export class Partition {
 
   /** Whether the log is being cut, so that nothing may be appended. */
   get isCutting(): boolean {
-    return this.#cutting;
+    return this.#cutting !== null;
+  }
+
+  /** Whether a repair has the log for itself: see {@link pause}. */
+  get isPaused(): boolean {
+    return this.#isPaused;
+  }
+
+  /** Whether this broker is elected, and has to compare the end of its log with the other replicas before it leads. */
+  get awaitsEndCheck(): boolean {
+    return this.#isElected && (this.#isEndCheckDue || this.#log.isShort);
+  }
+
+  get #isElected(): boolean {
+    return this.#state.leader === this.#context.nodeId && !this.#closed;
   }
 
   get closed(): boolean {
@@ -158,12 +185,14 @@ export class Partition {
     const before = this.#state;
     this.#state = state;
     const wasLeader = this.#isLeader;
+    const { localId, log } = this;
+    // A leader has let this replica join, so it has every committed record.
+    if (state.isr.length > 1 && state.isr.includes(localId) && !before.isr.includes(localId)) {
+      log.integrity.isEndProven = true;
+      log.integrity.expectedEnd = Math.min(log.integrity.expectedEnd, log.logEndOffset);
+    }
     this.#takeRole(before);
     if (this.#isLeader && wasLeader) this.#context.counters.onIsr(before.isr, state.isr);
-    if (wasLeader && !this.#isLeader) {
-      this.#waiters.onLost();
-      this.#deletions.onLost();
-    }
     if (state.leader !== before.leader || state.leaderEpoch !== before.leaderEpoch) this.fetches.finish();
   }
 
@@ -211,6 +240,8 @@ export class Partition {
     this.#leading?.onAppend(this.log.logEndOffset);
     const result = this.log.append(records, options);
     if (result.error !== null || result.duplicate) return result;
+    // No other replica can continue this log any more.
+    this.#log.integrity.isEndProven = true;
     this.fetches.onAppended(records.length);
     if (!this.log.mustFlushForAck) this.#advance();
     // With acks=0 the producer does not wait for the disk, but consumers can read the records only after a flush.
@@ -278,7 +309,7 @@ export class Partition {
    */
   checkIsr(): void {
     const leading = this.#leading;
-    if (leading === null) return;
+    if (leading === null || !this.#isLeader) return;
     const point = this.#point;
     if (leading.mayShrink(point) || leading.mayExpandToAny(point)) this.#context.onIsrWish(this);
     if (this.#deletions.size > 0) this.#deletions.onReached(this.lowWatermark);
@@ -288,7 +319,8 @@ export class Partition {
 
   /** The ISR to request from the controller; null when it need not change, or a request is in progress. */
   proposeIsr(brokerEpoch: number): IsrProposal | null {
-    if (!this.#isLeader) return null;
+    // The followers of an offline log cannot fetch, and one of them should lead.
+    if (!this.#isLeader || this.log.offline !== null) return null;
     const { leaderEpoch, partitionEpoch } = this.#state;
     const members = this.#leading === null
       ? this.#proposeAlone(brokerEpoch)
@@ -298,7 +330,7 @@ export class Partition {
 
   /** Whether the response to a proposal is still relevant: no newer state is known. */
   isCurrent({ leaderEpoch, partitionEpoch, members }: IsrProposal): boolean {
-    return this.#isLeader && leaderEpoch === this.#state.leaderEpoch &&
+    return this.#isElected && leaderEpoch === this.#state.leaderEpoch &&
       partitionEpoch === this.#state.partitionEpoch &&
       (this.#leading === null || this.#leading.proposed === members);
   }
@@ -358,35 +390,84 @@ export class Partition {
   /** On a follower: cuts the log with `task`. A role that the metadata give meanwhile is taken when that is done. */
   async cut(task: () => Promise<void>): Promise<void> {
     assert(
-      !this.#cutting && !this.#isLeader,
+      !this.isCutting && !this.#isLeader,
       `${this.topic}-${this.index} is cut once at a time, by followers`,
     );
-    this.#cutting = true;
+    const { promise, resolve } = Promise.withResolvers<void>();
+    this.#cutting = promise;
     try {
       await task();
     } finally {
-      this.#cutting = false;
+      this.#cutting = null;
+      this.#isPaused = false;
+      resolve();
       this.fetches.onLogChanged();
-      if (!this.#closed) {
-        this.#takeRole(this.#state);
-        this.#context.onLateRole(this);
-      }
+      this.#retakeRole();
     }
+  }
+
+  /** Runs `task` while this replica neither leads nor fetches, so that nothing else is appended. */
+  async pause(task: () => Promise<void>): Promise<void> {
+    while (this.#cutting !== null) await this.#cutting;
+    if (this.#closed) return;
+    this.#isPaused = true;
+    this.#retakeRole();
+    await this.cut(task);
+  }
+
+  /** The end of the log was compared with these replicas; the others did not answer. */
+  onEndChecked(compared: readonly NodeId[]): void {
+    const ahead = this.#ahead;
+    if (ahead !== null && !compared.includes(ahead.id) && this.#context.clock.monotonicMs() < ahead.untilMs) {
+      return;
+    }
+    this.#ahead = null;
+    this.#isEndCheckDue = false;
+    this.#comparedWith = [...new Set([...this.#comparedWith, ...compared])];
+    if (this.#leading !== null && !this.#isLeader) this.#leading.epochStartOffset = this.log.logEndOffset;
+    this.#retakeRole();
+  }
+
+  /**
+   * A follower has records that this leader lacks. Returns true when it must not truncate its log yet, because this log
+   * may have lost them: the leader checks its end again.
+   */
+  onFollowerAhead(id: NodeId): boolean {
+    if (this.log.integrity.isEndProven || this.#comparedWith.includes(id)) return false;
+    this.#comparedWith = [...this.#comparedWith, id];
+    this.#ahead = { id, untilMs: this.#context.clock.monotonicMs() + AHEAD_TIMEOUT_MS };
+    this.#isEndCheckDue = true;
+    this.#retakeRole();
+    return true;
+  }
+
+  #retakeRole(): void {
+    if (this.#closed) return;
+    this.#takeRole(this.#state);
+    this.#context.onLateRole(this);
   }
 
   #takeRole(before: PartitionImage | null): void {
     const state = this.#state;
     const wasLeader = this.#isLeader;
-    this.#isLeader = state.leader === this.#context.nodeId && !this.#cutting && !this.#closed;
     this.#alone = state.replicas.length === SINGLE_REPLICA;
-    if (this.#alone) this.log.readsPastGaps = true;
+    if (this.#isElected && before?.leader !== state.leader) {
+      this.#isEndCheckDue = !this.#alone && !this.log.integrity.isEndProven;
+      this.#comparedWith = NOBODY;
+    }
+    this.#isLeader = this.#isElected && !this.isCutting && !this.#isPaused && !this.awaitsEndCheck;
+    const at = { endOffset: this.log.logEndOffset, nowMs: this.#context.clock.monotonicMs() };
     if (!this.#isLeader) {
-      this.#leading = null;
+      // A leader that pauses must remember the ISR that it has requested.
+      if (this.#isElected) this.#leading?.update(state, at);
+      else this.#leading = null;
+      if (!wasLeader) return;
+      this.#waiters.onLost();
+      this.#deletions.onLost();
       return;
     }
     if (!wasLeader || before?.leaderEpoch !== state.leaderEpoch) this.log.beginEpoch(state.leaderEpoch);
     if (!wasLeader) this.fetches.onLeader(this.log);
-    const at = { endOffset: this.log.logEndOffset, nowMs: this.#context.clock.monotonicMs() };
     if (this.#alone) this.#leading = null;
     else if (this.#leading === null) this.#leading = new LeaderState(this.#context, state, at);
     else this.#leading.update(state, at);

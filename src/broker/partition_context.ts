@@ -30,8 +30,10 @@ export interface PartitionContext extends LeaderContext {
   readonly counters: BrokerCounters;
   /** The leader wants another ISR; {@link Partition.proposeIsr} returns it. */
   readonly onIsrWish: (partition: Partition) => void;
-  /** The partition has a role that it could not take when the metadata gave it: its log had to be cut first. */
+  /** The partition has taken up or suspended its role although the metadata have not changed. */
   readonly onLateRole: (partition: Partition) => void;
+  /** The log of the partition is damaged, or has gone offline. */
+  readonly onDamaged: (partition: Partition) => void;
   /** Retention has removed records of the partition. */
   readonly onExpired: (partition: Partition) => void;
 }

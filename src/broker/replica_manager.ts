@@ -54,7 +54,7 @@ export interface ReplicaEvents {
   readonly onLate: (partition: Partition) => void;
   /** A partition is not here any more. */
   readonly onGone: (partition: Partition) => void;
-  /** A partition's log returned corrupt data. */
+  /** A partition's log is damaged, or has gone offline. */
   readonly onDamaged: (partition: Partition) => void;
   /** Retention has removed records of a partition. */
   readonly onExpired: (partition: Partition) => void;
@@ -107,7 +107,7 @@ export class ReplicaManager {
     this.#parts = parts;
     this.logs = parts.logs;
     this.events = parts.events;
-    const { nodeId, clock, config, events: { onIsrWish, onLateRole, onExpired } } = parts;
+    const { nodeId, clock, config, events: { onIsrWish, onLateRole, onDamaged, onExpired } } = parts;
     this.quotas = replicationQuotas(config, clock);
     this.#context = {
       nodeId,
@@ -120,6 +120,7 @@ export class ReplicaManager {
       brokerEpochOf: (id) => parts.metadata.image.brokers.get(id)?.epoch ?? -1,
       onIsrWish,
       onLateRole,
+      onDamaged,
       onExpired,
     };
     parts.config.onChange(() => {
@@ -234,6 +235,7 @@ export class ReplicaManager {
    */
   setStraysAside(): void {
     this.#knowsStrays = true;
+    this.logs.onStarted();
     for (const log of [...this.logs.logs()]) this.#setStrayAside(log);
   }
 
@@ -319,9 +321,7 @@ export class ReplicaManager {
       const partition = new Partition({ topic: name, topicId: id, index }, log, this.#context, start);
       hosted.partitions[index] = partition;
       hosted.unopened.delete(index);
-      log.listen({ onDamaged: () => this.events.onDamaged(partition) });
       this.events.onRole(partition);
-      if (log.damage !== null) this.events.onDamaged(partition);
     } catch (error) {
       if (!(error instanceof DiskError)) throw error;
       const { isPassing } = error;
@@ -355,15 +355,6 @@ export class ReplicaManager {
     if (hosted?.unopened.has(index) === true) return this.#openLate(hosted, index);
     const log = this.logs.get(topic, index);
     if (log !== undefined && this.#knowsStrays) this.#setStrayAside(log);
-  }
-
-  /** Puts an empty log in the place of one that cannot be used. */
-  renew(partition: Partition): void {
-    const { topicId, index, state } = partition;
-    const hosted = this.#byId.get(topicId);
-    if (hosted?.partitions[index] !== partition) return;
-    this.#dropPartition(hosted, index);
-    this.#open(hosted, index, state);
   }
 
   #host(image: MetadataImage, topic: TopicImage): HostedTopic {

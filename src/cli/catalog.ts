@@ -38,6 +38,11 @@ export const catalog: Group = {
       command("alter", "Change configs or add partitions", () => import("./topic/alter.ts")),
       command("delete", "Delete topics with all their records", () => import("./topic/delete.ts")),
       command("trim", "Remove old records", () => import("./topic/trim.ts")),
+      {
+        name: "accept-loss",
+        brief: "Go on without damaged records",
+        load: async () => (await import("./topic/accept_loss.ts")).acceptLossCommand,
+      },
     ]),
     command("produce", "Send lines or JSON as records", () => import("./produce/command.ts")),
     command("consume", "Print the records of topics", () => import("./consume/command.ts")),

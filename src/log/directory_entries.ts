@@ -8,6 +8,7 @@ import { type DirectoryEntry, type Disk, DiskError } from "../platform/disk.ts";
 import {
   DELETE_DIRECTORY_SUFFIX,
   FUTURE_DIRECTORY_SUFFIX,
+  INVENTORY,
   LEADER_EPOCH_CHECKPOINT,
   LOG_SUFFIX,
   NAMESAKE_MARKER,
@@ -44,9 +45,19 @@ export function isMarked(name: string, mark: DirectoryMark): boolean {
   return name.endsWith(mark) && /^.+\.[0-9a-f]{32}$/.test(name.slice(0, -mark.length));
 }
 
+/** Those of some logs' names that a directory may have had before it was marked as deleted or stray. */
+export function namesMarkedAs(marked: string, names: ReadonlySet<string>): string[] {
+  if (!isMarked(marked, DELETE_DIRECTORY_SUFFIX) && !isMarked(marked, STRAY_DIRECTORY_SUFFIX)) return [];
+  const name = marked.slice(0, marked.lastIndexOf("."));
+  if (marked.length < LONGEST_NAME) return [name];
+  // The name of the topic was cut.
+  const dash = name.lastIndexOf("-");
+  return [...names].filter((one) => one.startsWith(name.slice(0, dash)) && one.endsWith(name.slice(dash)));
+}
+
 function isFileOfLog(name: string): boolean {
   return name === PARTITION_METADATA || name === LEADER_EPOCH_CHECKPOINT || name === NAMESAKE_MARKER ||
-    offsetOfName(name, LOG_SUFFIX) !== null;
+    name === INVENTORY || offsetOfName(name, LOG_SUFFIX) !== null;
 }
 
 /**

@@ -39,6 +39,10 @@ export const CLEANER_CHECKPOINT = "cleaner-offset-checkpoint";
 export const CLEAN_SHUTDOWN_MARKER = ".kafka_cleanshutdown";
 /** Contains the epoch of the broker that uses the directory, and the boot id of the operating system. */
 export const RUNNING_MARKER = ".sluice_running";
+/** Beside the segments of a log: which ones it must have, and its known damage. */
+export const INVENTORY = ".sluice_inventory";
+/** The segment of a data directory that was scrubbed last. */
+export const SCRUB_POSITION = ".sluice_scrubbed";
 /** Tells by how much the wall clock has jumped ahead lately. */
 export const RETENTION_CLOCK = ".sluice_retention_clock";
 

@@ -94,6 +94,16 @@ export class LeaderEpochCache {
     this.assign(epoch, baseOffset);
   }
 
+  /** Records the epoch of some batches inside the log, unless it is later than the epochs behind them. */
+  correct({ epoch, from, to }: { readonly epoch: number; readonly from: number; readonly to: number }): void {
+    const following = { epoch: this.epochAt(to), startOffset: to };
+    const later = this.#entries.filter(({ startOffset }) => startOffset > to);
+    if (epoch < 0 || later.some((one) => one.epoch < epoch)) return;
+    this.truncateFromEnd(from);
+    this.learn(epoch, from);
+    for (const one of [following, ...later]) if (one.epoch > epoch) this.assign(one.epoch, one.startOffset);
+  }
+
   /**
    * Adds entries before the known ones, unless they are newer. An epoch that is in both begins where the added entry
    * says.

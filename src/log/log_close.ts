@@ -23,13 +23,17 @@ export async function closeCleanly(log: PartitionLog, parts: LogParts): Promise<
     if (epochs.isUnsaved(logEndOffset)) {
       await context.disk.writeFileAtomic(join(directory, LEADER_EPOCH_CHECKPOINT), epochs.encode());
     }
+    await log.saveInventory();
     if (log.clean) return true;
     active.closeTimeIndex();
     await active.saveIndexes({ sync: true });
-    await context.disk.writeFileAtomic(
-      offsetPath(directory, logEndOffset, SNAPSHOT_SUFFIX),
-      producers.encode(),
-    );
+    // The state of producers may lack what the damaged batches say.
+    if (log.damage === null) {
+      await context.disk.writeFileAtomic(
+        offsetPath(directory, logEndOffset, SNAPSHOT_SUFFIX),
+        producers.encode(),
+      );
+    }
     return log.offline === null;
   } catch (error) {
     if (!(error instanceof DiskError)) throw error;

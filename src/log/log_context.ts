@@ -44,8 +44,12 @@ export type LogEvent =
   | { readonly kind: "moved"; readonly log: string; readonly message: string }
   /** The wall clock has jumped ahead, or the node was not in use. */
   | { readonly kind: "clock"; readonly log: ""; readonly byMs: number; readonly message: string }
-  /** The disk returned other bytes than were written. */
+  /** The disk returned other bytes than were written, or files are missing. */
   | { readonly kind: "damaged"; readonly log: string; readonly message: string }
+  /** Damaged records were replaced by a copy. */
+  | { readonly kind: "repaired"; readonly log: string; readonly message: string }
+  /** No copy of damaged records exists. */
+  | { readonly kind: "lost"; readonly log: string; readonly message: string }
   /** The log cannot be used any more because the disk failed. */
   | { readonly kind: "offline"; readonly log: string; readonly message: string };
 

@@ -55,6 +55,10 @@ export class LogDirectory {
   readonly logs = new Map<string, PartitionLog>();
   /** Logs in the directory that are not open yet, by name: their entries in the checkpoint files stay unchanged. */
   readonly unopened = new Map<string, SavedOffsets>();
+  /** Logs that the checkpoint files name, and whose directories are gone without a trace of a deletion. */
+  readonly vanished = new Map<string, SavedOffsets>();
+  /** Whether the file of high watermarks names records that a power cut has taken. */
+  isHighWatermarkAhead = false;
   readonly #disk: Disk;
   readonly #loop: Loop;
   /** The last content of each checkpoint, so that unchanged ones are not written again. */
@@ -142,7 +146,9 @@ export class LogDirectory {
     // As in Kafka, two of them contain only logs with a value.
     const isNamed = (value: number) =>
       value !== 0 || (kind !== "logStartOffsets" && kind !== "cleanerOffsets");
-    for (const [name, saved] of this.unopened) if (isNamed(saved[offset])) yield [name, saved[offset]];
+    for (const closed of [this.vanished, this.unopened]) {
+      for (const [name, saved] of closed) if (isNamed(saved[offset])) yield [name, saved[offset]];
+    }
     for (const [name, log] of this.logs) {
       if (kind === "cleanerOffsets" && !log.config.cleanupCompact) continue;
       if (isNamed(log[offset])) yield [name, log[offset]];
@@ -152,6 +158,19 @@ export class LogDirectory {
   /** Writes all checkpoint files for the logs that are here now. Throws DiskError. */
   async writeCheckpoints(): Promise<void> {
     for (const kind of kinds) await this.writeCheckpoint(kind);
+  }
+
+  /**
+   * To be called before the directories of deleted logs are removed: a start takes a log for lost when it finds its high
+   * watermark and no directory. Throws DiskError, unless the disk is full, which the removal may end.
+   */
+  async forgetRemoved(): Promise<void> {
+    try {
+      await this.writeCheckpoint("highWatermarks");
+    } catch (error) {
+      if (!(error instanceof DiskError && error.code === "no-space")) throw error;
+      this.#disk.remove(join(this.path, HIGH_WATERMARK_CHECKPOINT));
+    }
   }
 
   /**

@@ -21,13 +21,18 @@ export interface FlushableLog {
   readonly active: Segment;
   /** Takes the log offline. */
   fail(error: DiskError): void;
+  /** While it is not null, the state of producers may be incomplete. */
+  readonly damage: string | null;
+  /** Saves the inventory. Throws DiskError. */
+  saveInventory(): Promise<void>;
 }
 
 /** A segment that is complete but not yet durable, and the producer state at its end. */
 interface SealedSegment {
   readonly segment: Segment;
   readonly endOffset: number;
-  readonly snapshot: Uint8Array;
+  /** Null when the log was damaged. */
+  readonly snapshot: Uint8Array | null;
 }
 
 interface Waiter {
@@ -43,6 +48,8 @@ export class LogFlusher {
   flushedOffset: number;
   /** Everything below it survives a crash together with its indexes, so that recovery need not look at it. */
   recoveryPoint: number;
+  /** The closed segments below it are durable with their indexes and epochs. */
+  settledOffset: number;
   /** When it was last flushed, on the monotonic clock. */
   lastFlushMs: number;
 
@@ -70,6 +77,7 @@ export class LogFlusher {
     this.#epochs = epochs;
     this.flushedOffset = recoveryPoint;
     this.recoveryPoint = recoveryPoint;
+    this.settledOffset = recoveryPoint;
     this.lastFlushMs = context.clock.monotonicMs();
   }
 
@@ -82,7 +90,7 @@ export class LogFlusher {
   /** Adds a rolled segment, and syncs it in the background. */
   onSealed(segment: Segment, endOffset: number, snapshot: Uint8Array): void {
     segment.indexPins++;
-    this.#sealed.push({ segment, endOffset, snapshot });
+    this.#sealed.push({ segment, endOffset, snapshot: this.#log.damage === null ? snapshot : null });
     this.#kick();
   }
 
@@ -110,6 +118,7 @@ export class LogFlusher {
     this.#generation++;
     this.flushedOffset = Math.min(this.flushedOffset, endOffset);
     this.recoveryPoint = Math.min(this.recoveryPoint, endOffset);
+    this.settledOffset = Math.min(this.settledOffset, endOffset);
     this.#sealed = this.#sealed.filter((sealed) => {
       if (sealed.endOffset <= endOffset) return true;
       sealed.segment.indexPins--;
@@ -122,6 +131,7 @@ export class LogFlusher {
   restartAt(offset: number): void {
     this.flushedOffset = offset;
     this.recoveryPoint = offset;
+    this.settledOffset = offset;
     this.onFileCreated({ newDirectory: false });
   }
 
@@ -225,7 +235,9 @@ export class LogFlusher {
     for (const each of sealed) {
       if (!this.#sealed.includes(each)) continue;
       if (!each.segment.deleted) await each.segment.saveIndexes({ sync: true });
-      await disk.writeFileAtomic(offsetPath(directory, each.endOffset, SNAPSHOT_SUFFIX), each.snapshot);
+      if (each.snapshot !== null) {
+        await disk.writeFileAtomic(offsetPath(directory, each.endOffset, SNAPSHOT_SUFFIX), each.snapshot);
+      }
       if (!this.#sealed.includes(each)) continue;
       this.#sealed.splice(this.#sealed.indexOf(each), 1);
       each.segment.indexPins--;
@@ -238,6 +250,10 @@ export class LogFlusher {
     }
     if (this.#isStopped) return;
     if (this.#sealed.length === 0 || this.#sealed[0]!.endOffset > target) {
+      this.settledOffset = Math.max(this.settledOffset, Math.min(target, this.flushedOffset));
+      // A start takes an inventory that is behind the recovery point for stale.
+      if (this.recoveryPoint <= this.#log.active.baseOffset) await this.#log.saveInventory();
+      if (this.#isStopped) return;
       this.recoveryPoint = Math.max(this.recoveryPoint, Math.min(target, this.flushedOffset));
     }
     activity.settledBytes += settledBytes;

@@ -8,11 +8,13 @@ import { assert } from "../core/assert.ts";
 import type { Uuid } from "../core/ids.ts";
 import { DiskError } from "../platform/disk.ts";
 import { CompactionRunner, type CompactionRunnerSettings } from "./compaction/compaction_runner.ts";
+import { Scrubber } from "./damage/scrubber.ts";
 import { partitionDirectoryName } from "./file_names.ts";
 import type { LogConfig } from "./log_config.ts";
 import { createLogContext, type LogContext, type LogContextOptions } from "./log_context.ts";
 import { LogDirectory } from "./log_directory.ts";
 import { LogDisk } from "./log_disk.ts";
+import { endOf } from "./manager/found_logs.ts";
 import { NewTopicIds } from "./manager/new_topic_ids.ts";
 import { OpenLogs } from "./manager/open_logs.ts";
 import { LogScheduler } from "./manager/scheduler.ts";
@@ -47,6 +49,8 @@ export interface RetentionSettings {
 
 /** The interval for checking the disk limits, because a disk may fill within `log.retention.check.interval.ms`. */
 const SHARE_INTERVAL_MS = 5000;
+/** How often the scrubber is asked whether segments are due, in milliseconds. */
+const SCRUB_CHECK_INTERVAL_MS = 1000;
 /** Bounds how many choices are kept for partitions that are never created. */
 const MAX_PREFERRED = 100_000;
 
@@ -67,6 +71,8 @@ export class LogManager {
   readonly #startup: LogStartup;
   /** The directories that were chosen for logs before their creation, by the logs' names. */
   readonly #preferred = new Map<string, LogDirectory>();
+  #scrubbers: readonly Scrubber[] = [];
+  #hasStarted = false;
   #forgetPool: (() => void) | undefined;
   /** The one that uses the directories; -1 before it is known. */
   #brokerEpoch = -1;
@@ -130,8 +136,18 @@ export class LogManager {
   noteBrokerEpoch(brokerEpoch: number): void {
     this.#brokerEpoch = brokerEpoch;
     if (brokerEpoch < 0) return;
+    const troubled = this.directoriesWithFailures;
     for (const directory of this.directories) {
-      if (this.#logs.failed.has(directory) || directory.unopened.size > 0) continue;
+      if (troubled.has(directory.path) || directory.unopened.size > 0) continue;
+      if (directory.isHighWatermarkAhead) {
+        this.#scheduler.inBackground(
+          directory.writeCheckpoint("highWatermarks").then(() => {
+            directory.isHighWatermarkAhead = false;
+            if (!this.#scheduler.stopped) this.noteBrokerEpoch(this.#brokerEpoch);
+          }),
+        );
+        continue;
+      }
       try {
         directory.writeRunningMarker(brokerEpoch);
       } catch (error) {
@@ -196,12 +212,25 @@ export class LogManager {
     this.#logs.freeName(directory, name);
     const isNamesake = directory.beginNamesake(name);
     const disk = new LogDisk(this.context.disk);
+    const vanished = this.directories.map((each) => each.vanished.get(name)).find((saved) =>
+      saved !== undefined
+    );
     const log = createLog({ ...this.context, disk, latency: directory.latency }, {
       directory: join(directory.path, name),
       config: options.config,
       topicId: options.topicId,
+      startOffset: vanished?.logStartOffset ?? 0,
+      isRepairable: true,
     });
     this.#logs.adopt(log, directory, disk);
+    // Its directory may have been removed before any checkpoint named it.
+    log.integrity.isEndProven = this.#hasStarted;
+    if (vanished !== undefined) {
+      for (const each of this.directories) each.vanished.delete(name);
+      log.reportDamage("its directory is missing");
+      log.expectEnd(endOf(vanished));
+      void scheduler.forLog(log, () => log.saveInventory());
+    }
     this.#newTopicIds.get(directory)!.save(log);
     // Others that are created with it are written at the same time.
     if (isNamesake) {
@@ -226,6 +255,24 @@ export class LogManager {
     const preferred = this.#preferred.get(name);
     this.#preferred.delete(name);
     return preferred !== undefined && usable.includes(preferred) ? preferred : directory;
+  }
+
+  /** Every replica that the node had at its start has a log now, so the directories that are gone belonged to none. */
+  onStarted(): void {
+    this.#hasStarted = true;
+    for (const { vanished } of this.directories) vanished.clear();
+  }
+
+  /** Whether a log is offline although its data directory works, so that it can be opened again. */
+  mayReopen(log: PartitionLog): boolean {
+    return log.offline !== null && this.named(log.name) === log &&
+      !this.#logs.failed.has(this.#logs.directoryOf(log));
+  }
+
+  /** Opens an offline log again; null when it was deleted meanwhile. Throws DiskError; then it stays offline. */
+  reopen(log: PartitionLog): Promise<PartitionLog | null> {
+    this.futures.drop(log.name);
+    return this.#logs.reopen(log);
   }
 
   /** Chooses where the log of a partition will be created that is not here yet (KIP-113). */
@@ -279,6 +326,23 @@ export class LogManager {
   startCompaction(settings: CompactionRunnerSettings = {}): void {
     this.compaction.settings = settings;
     this.#scheduler.every(() => this.compaction.backoffMs, () => this.compaction.run());
+  }
+
+  /** Verifies closed segments from now on, all of them once in `intervalMs()`; 0 pauses that. */
+  startScrubbing(intervalMs: () => number): void {
+    const scheduler = this.#scheduler;
+    this.#scrubbers = this.#present().map((directory) => new Scrubber(this.context, directory));
+    for (const scrubber of this.#scrubbers) {
+      scheduler.every(
+        SCRUB_CHECK_INTERVAL_MS,
+        () => scrubber.run({ intervalMs: intervalMs(), isStopped: () => scheduler.stopped }),
+      );
+    }
+  }
+
+  /** How many bytes the scrubber has verified. */
+  get scrubbedBytes(): number {
+    return this.#scrubbers.reduce((sum, { scrubbedBytes }) => sum + scrubbedBytes, 0);
   }
 
   /**

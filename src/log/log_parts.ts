@@ -2,6 +2,8 @@
 
 import type { Uuid } from "../core/ids.ts";
 import type { DiskError } from "../platform/disk.ts";
+import type { LogIntegrity } from "./damage/integrity.ts";
+import type { Holdings, Inventory } from "./damage/inventory.ts";
 import type { LeaderEpochCache } from "./leader_epoch_cache.ts";
 import type { LogConfig } from "./log_config.ts";
 import type { LogFlusher } from "./log_flusher.ts";
@@ -21,6 +23,7 @@ export interface LogParts {
   readonly flusher: LogFlusher;
   readonly tail: LogTail;
   readonly state: LogState;
+  readonly inventory: Inventory;
 }
 
 /** The offsets for opening a log; see {@link LogState}. */
@@ -40,20 +43,25 @@ export interface LoadedLog extends LogOffsets, Pick<LogParts, "segments" | "epoc
   readonly namesMayBeLost: boolean;
   /** The files on the disk describe the log as it is: closing it without an append has nothing to write. */
   readonly clean: boolean;
+  /** See {@link PartitionLog.isRepairable}. */
+  readonly isRepairable: boolean;
+  readonly integrity: LogIntegrity;
+  /** The content of its inventory; null when it has none. */
+  readonly holdings: Holdings | null;
 }
 
 /** The events of a log for its owner. */
 export interface LogHooks {
   /**
-   * Called before the log is cut, when its recovery point and perhaps its log start offset have changed; must
-   * resolve when both are durable.
+   * Called before the log is cut, when its recovery point, its high watermark and perhaps its log start offset have
+   * changed; must resolve when they are durable.
    */
   readonly onCut: () => Promise<void>;
   /** Called when the disk has failed this log. */
   readonly onFailed: (error: DiskError) => void;
   /** Called when everything is refused from now on, because of this log or of another on its disk. */
   readonly onOffline: () => void;
-  /** Called the first time that the disk returns other bytes than were written. */
+  /** Called when damage is found. */
   readonly onDamaged: () => void;
   /** Called when retention has raised the log start offset. */
   readonly onExpired: () => void;

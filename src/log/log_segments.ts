@@ -18,11 +18,13 @@ export const REMOVED_AT_ONCE = 32;
 /** The view of segments for all parts except the log itself: they can be read, and their indexes loaded. */
 export type SegmentList = Omit<
   LogSegments,
-  "onWritten" | "begin" | "cutActive" | "remove" | "replace" | "removeBefore" | "close"
+  "onWritten" | "begin" | "cutActive" | "remove" | "replace" | "removeBefore" | "close" | "beforeRemoval"
 >;
 
 export class LogSegments {
   readonly directory: string;
+  /** Records that segments were removed, before their files go. Throws DiskError. */
+  beforeRemoval: () => Promise<void> = () => Promise.resolve();
   readonly #context: LogContext;
   #list: Segment[];
   #sizeBytes = 0;
@@ -178,8 +180,7 @@ export class LogSegments {
   }
 
   async #removeFiles(segments: readonly Segment[]): Promise<void> {
-    // After a power cut a partly deleted file must not have its old name, or recovery would truncate the log there.
-    if (segments.some(({ sizeBytes }) => sizeBytes > PIECE_BYTES) && !await this.#areNamesDurable()) return;
+    if (!await this.#isRemovalDurable(segments)) return;
     for (const segment of segments) {
       // The files may belong to a later segment with the same base offset, which readers may still use.
       const hasNames = () => this.#lastRemoved.get(segment.baseOffset) === segment;
@@ -199,9 +200,13 @@ export class LogSegments {
     }
   }
 
-  async #areNamesDurable(): Promise<boolean> {
+  async #isRemovalDurable(segments: readonly Segment[]): Promise<boolean> {
     try {
-      await this.#context.disk.syncDirectory(this.directory);
+      await this.beforeRemoval();
+      // After a power cut a partly deleted file must not have its old name, or recovery would truncate the log there.
+      if (segments.some(({ sizeBytes }) => sizeBytes > PIECE_BYTES)) {
+        await this.#context.disk.syncDirectory(this.directory);
+      }
       return true;
     } catch (error) {
       // What the disk does not let go now is removed when the log is next opened.
@@ -282,7 +287,7 @@ export async function isSaved(segment: Segment): Promise<boolean> {
 
 /** Creates an empty segment and its file. Throws DiskError. */
 export function createSegment(context: LogContext, directory: string, baseOffset: number): Segment {
-  const segment = new Segment({ disk: context.disk, pool: context.pool, directory }, {
+  const segment = new Segment({ ...context, directory }, {
     baseOffset,
     sizeBytes: 0,
     createdMs: context.clock.monotonicMs(),

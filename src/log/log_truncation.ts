@@ -4,6 +4,7 @@ import { assert } from "../core/assert.ts";
 import { runSteps } from "../core/runner.ts";
 import { type Steps, waitFor } from "../core/steps.ts";
 import { DiskError } from "../platform/disk.ts";
+import { rebuildState } from "./damage/state_rebuild.ts";
 import { LEADER_EPOCH_CHECKPOINT, offsetPath, SNAPSHOT_SUFFIX } from "./file_names.ts";
 import type { LogHooks, LogParts } from "./log_parts.ts";
 import type { PartitionLog } from "./partition_log.ts";
@@ -63,6 +64,11 @@ export class LogTruncation {
     return this.#run(this.#startAt(offset, producers));
   }
 
+  /** See {@link PartitionLog.finishRepair}. Like a truncation, it needs the log for itself. */
+  rebuildState(): Promise<void> {
+    return this.#run(rebuildState(this.#log, this.#parts));
+  }
+
   /** Runs the part of a compaction that a truncation must wait for. */
   async holdOff<T>(task: () => Promise<T>): Promise<T> {
     const { promise, resolve } = Promise.withResolvers<void>();
@@ -109,14 +115,18 @@ export class LogTruncation {
     const from = indexes.offsets.positionFor(offset - 1);
     const point = yield* findCut(segment, { from, offset, endOffset: log.endOf(segment) });
     // The place to cut is unknown, and a cut further down would remove acknowledged records.
-    if (point === null) return log.noteDamage(`no batch that was written is found before offset ${offset}`);
+    if (point === null) {
+      return log.noteDamage(`no sound batch is found before offset ${offset}`, segment.baseOffset);
+    }
     const endOffset = point.nextOffset ?? segment.baseOffset;
     // The batch that holds the log start offset goes: nothing is left, but offsets are not given twice.
     if (endOffset < log.logStartOffset) return yield* this.#emptyAt(log.logStartOffset);
+    // The records up to the cut are still part of the log, although this replica lacks some of them.
+    const lacksRecords = (log.integrity.unreadableFrom(endOffset)?.from ?? Infinity) < offset;
     // From now on its indexes stay in memory.
     segment.sealed = false;
     segment.useIndexes(indexes);
-    yield this.#begin(endOffset);
+    yield this.#begin(endOffset, { expectedEnd: lacksRecords ? offset : 0 });
     // Segments are removed from the last to the first, so that the rest never has a gap.
     const gone = segments.list.slice(segments.indexOf(offset) + 1);
     segments.remove(gone.toReversed(), log.config.fileDeleteDelayMs);
@@ -143,7 +153,7 @@ export class LogTruncation {
       yield log.context.disk.writeFileAtomic(offsetPath(log.directory, offset, SNAPSHOT_SUFFIX), producers);
     }
     // With the log start offset saved, a crash on the way ends at the same place.
-    yield this.#begin(Math.min(offset, segments.first.baseOffset), offset);
+    yield this.#begin(Math.min(offset, segments.first.baseOffset), { logStartOffset: offset });
     segments.remove(segments.list.toReversed(), log.config.fileDeleteDelayMs);
     const snapshots = snapshotsIn(log.context, log.directory);
     const needless = snapshots.filter((one) => one !== offset || producers.length === 0);
@@ -158,7 +168,10 @@ export class LogTruncation {
    * Removes everything from memory that refers to offsets from `endOffset` on, and sets the log start offset if one
    * is given. Resolves when a crash from now on recovers the log as it is being cut.
    */
-  async #begin(endOffset: number, logStartOffset?: number): Promise<void> {
+  async #begin(
+    endOffset: number,
+    { logStartOffset, expectedEnd = 0 }: { readonly logStartOffset?: number; readonly expectedEnd?: number },
+  ): Promise<void> {
     const { state, tail, flusher, epochs } = this.#parts;
     if (logStartOffset !== undefined) state.logStartOffset = logStartOffset;
     state.truncations++;
@@ -167,10 +180,13 @@ export class LogTruncation {
     flusher.onTruncated(endOffset);
     epochs.truncateFromEnd(endOffset);
     state.logEndOffset = Math.min(state.logEndOffset, endOffset);
+    state.highWatermark = Math.min(state.highWatermark, endOffset);
     state.firstDirtyOffset = Math.min(state.firstDirtyOffset, endOffset);
+    this.#log.integrity.onTruncated(endOffset, expectedEnd);
     // A round that began before may still write what belongs to records that are cut off.
     await flusher.idle();
     await this.#onCut();
+    await this.#log.saveInventory();
   }
 
   /** Ends the log at `endOffset`, durably: a crash must not bring back the old records beside their replacements. */

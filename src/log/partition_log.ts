@@ -13,6 +13,7 @@
  *   log manager saves it, and retention and the last stable offset depend on it.
  * - Errors that the world can cause are values: {@link AppendRefused}, {@link ReadRefused}. A disk that fails takes
  *   the log offline: appends and reads are refused from then on.
+ * - Reads of damaged offsets are refused until a repair (`damage/`) has replaced the batches or given them up.
  * - `truncateTo` and `truncateFullyAndStartAt` are asynchronous; nothing may be appended until they resolve.
  *
  * Open one with {@link openLog}, or let the log manager do it.
@@ -20,13 +21,16 @@
 
 import { assert } from "../core/assert.ts";
 import type { Uuid } from "../core/ids.ts";
+import { LimitedRuns } from "../core/limited_runs.ts";
 import type { Long } from "../core/long.ts";
 import { runSteps } from "../core/runner.ts";
 import type { Steps } from "../core/steps.ts";
 import type { DiskError } from "../platform/disk.ts";
 import type { AppendOptions, AppendResult } from "./append_result.ts";
+import { type LogIntegrity, type OffsetRange, rangeText } from "./damage/integrity.ts";
+import { Inventory } from "./damage/inventory.ts";
 import { PARTITION_METADATA } from "./file_names.ts";
-import type { KnownEpochs } from "./leader_epoch_cache.ts";
+import type { EpochEntry, KnownEpochs } from "./leader_epoch_cache.ts";
 import { LogAppender, refuseFailure } from "./log_appender.ts";
 import { closeCleanly } from "./log_close.ts";
 import type { LogConfig } from "./log_config.ts";
@@ -49,9 +53,12 @@ export class PartitionLog {
   readonly context: LogContext;
   readonly directory: string;
   /**
-   * Whether reads step over a batch with wrong offsets where records are missing. False refuses them there, so that a
-   * replica that has the records can take the place of this one.
+   * Whether the log keeps an inventory, and marks damaged ranges for a repair. False for the metadata log, which Raft
+   * looks after: its recovery cuts it at the first damage.
    */
+  readonly isRepairable: boolean;
+  readonly integrity: LogIntegrity;
+  /** Whether reads step over a batch with wrong offsets where records are missing: no repair will come. */
   readsPastGaps = false;
   /** Where segments are copied to a store: up to where that is done, so that retention may remove them here. */
   copiedTo = 0;
@@ -64,22 +71,28 @@ export class PartitionLog {
   readonly #appender: LogAppender;
   readonly #truncation: LogTruncation;
   #topicId: Uuid | null;
+  #savingTopicId: Promise<void> | null = null;
   #config: LogConfig;
   #hooks: LogHooks = NO_HOOKS;
   #offline: DiskError | null = null;
   #damage: string | null = null;
+  #rewrites: LimitedRuns | null = null;
   #closed = false;
 
   constructor(context: LogContext, loaded: LoadedLog) {
     const { segments, epochs, producers, recoveryPoint } = loaded;
     this.context = context;
     this.directory = segments.directory;
+    this.isRepairable = loaded.isRepairable;
+    this.integrity = loaded.integrity;
     this.#topicId = loaded.topicId;
     this.#config = loaded.config;
     const state = this.#state = new LogState(loaded, producers, loaded);
     const tail = new LogTail(context.tailCache, () => state.truncations);
     const flusher = new LogFlusher(context, this, { epochs, recoveryPoint });
-    const parts = this.#parts = { segments, epochs, producers, flusher, tail, state };
+    const inventory = new Inventory(this, { flusher }, loaded.holdings);
+    const parts = this.#parts = { segments, epochs, producers, flusher, tail, state, inventory };
+    segments.beforeRemoval = () => inventory.save();
     this.#appender = new LogAppender(this, parts);
     this.#truncation = new LogTruncation(this, parts, () => this.#hooks.onCut());
     if (loaded.namesMayBeLost) flusher.onFileCreated({ newDirectory: true });
@@ -156,9 +169,18 @@ export class PartitionLog {
   get offline(): DiskError | null {
     return this.#offline;
   }
-  /** The place and kind of damage, when the disk returned other bytes than were written; null when none is known. */
+  /** The place and kind of the damage that was found last; null when none is known, or all is repaired. */
   get damage(): string | null {
-    return this.#damage;
+    if (!this.isRepairable) return this.#damage;
+    return this.integrity.needsRepair ? this.#damage ?? "its repair has not ended" : null;
+  }
+  /** Whether the log has lost its last records. */
+  get isShort(): boolean {
+    return this.integrity.expectedEnd > this.#state.logEndOffset;
+  }
+  /** Whether {@link saveInventory} has something to write. */
+  get isInventoryUnsaved(): boolean {
+    return this.#parts.inventory.isUnsaved;
   }
   /** True during a truncation, and once the log is closed or offline. */
   get isBusy(): boolean {
@@ -268,12 +290,91 @@ export class PartitionLog {
     this.#hooks.onOffline();
   }
 
-  /** Notes that the disk returned other bytes than were written. Sound batches can be read as before. */
-  noteDamage(what: string): void {
-    if (this.#damage !== null || this.#offline !== null || this.#closed) return;
+  /** Notes that the segment with `offset` has other bytes than were written. It is not read until it is checked. */
+  noteDamage(what: string, offset: number): void {
+    if (this.#offline !== null || this.#closed) return;
+    const segment = this.segments.list[this.segments.indexOf(offset)]!;
+    const span = { from: segment.baseOffset, to: this.endOf(segment) };
+    const isKnown = this.isRepairable
+      ? this.integrity.within(span, "suspect").length > 0
+      : this.#damage !== null;
+    if (isKnown) return;
+    if (this.isRepairable) this.integrity.add({ ...span, kind: "suspect" });
+    this.reportDamage(what);
+  }
+
+  /** Notes that the log had records up to `offset`. Does nothing when it reaches that far. */
+  expectEnd(offset: number): void {
+    if (offset <= this.logEndOffset) return;
+    this.integrity.expectedEnd = Math.max(this.integrity.expectedEnd, offset);
+    this.integrity.isEndProven = false;
+    this.reportDamage(`its end is missing, at least ${rangeText({ from: this.logEndOffset, to: offset })}`);
+  }
+
+  /** Tells the operator and the owner of damage that {@link integrity} has. */
+  reportDamage(what: string): void {
     this.#damage = what;
     this.context.report({ kind: "damaged", log: this.name, message: `log ${this.name} is damaged: ${what}` });
     this.#hooks.onDamaged();
+  }
+
+  /** Notes that a placeholder has taken these offsets. They are reported until an operator accepts the loss. */
+  noteLost(range: OffsetRange): void {
+    const { isLossAccepted } = this.integrity;
+    if (!isLossAccepted) this.integrity.add({ from: range.from, to: range.to, kind: "lost" });
+    const why = isLossAccepted ? "an operator has accepted the loss" : "no replica has a copy";
+    const message = `log ${this.name} has lost ${rangeText(range)}, which readers pass over: ${why}`;
+    this.context.report({ kind: "lost", log: this.name, message });
+  }
+
+  /**
+   * Moves the log end offset ahead, and leaves the offsets between to a repair; `epochs` are those of a log that has
+   * them. Nothing may be appended until it resolves. Throws DiskError.
+   */
+  async skipTo(offset: number, epochs: readonly EpochEntry[]): Promise<void> {
+    const state = this.#state;
+    const range = { from: state.logEndOffset, to: offset, kind: "missing" } as const;
+    if (range.from >= offset || this.isBusy) return;
+    this.integrity.add(range);
+    try {
+      // A crash must not leave the gap without its record.
+      await this.saveInventory();
+      if (this.isBusy) return;
+      state.logEndOffset = offset;
+      this.roll();
+    } finally {
+      if (this.active.baseOffset !== offset) {
+        state.logEndOffset = range.from;
+        this.integrity.remove(range, "missing");
+      }
+    }
+    state.clean = false;
+    this.#parts.tail.clear();
+    for (const { epoch, startOffset } of epochs) {
+      if (epoch > this.epochs.latestEpoch && startOffset < offset) {
+        this.#parts.epochs.assign(epoch, Math.max(startOffset, range.from));
+      }
+    }
+  }
+
+  /** Records the leader epoch of batches that a repair has found. */
+  correctEpoch(batches: OffsetRange & { readonly epoch: number }): void {
+    this.#parts.epochs.correct(batches);
+  }
+
+  /** Ends a repair that has left no range unreadable. Nothing may be appended until it resolves. */
+  finishRepair(): Promise<void> {
+    return this.#truncation.rebuildState();
+  }
+
+  /** Resolves when the list of closed segments and the known damage are durable. Throws DiskError. */
+  saveInventory(): Promise<void> {
+    return this.#parts.inventory.save();
+  }
+
+  /** Runs a compaction or a repair, one at a time, because both write files with the same names. */
+  rewrite<T>(task: () => Promise<T>): Promise<T> {
+    return (this.#rewrites ??= new LimitedRuns(1)).run(task);
   }
 
   /** Resolves true when everything appended so far survives a crash. Callers that wait together share one sync. */
@@ -312,10 +413,17 @@ export class PartitionLog {
     }
     producers.succeed(log.#parts.producers);
     flusher.onFileCreated({ newDirectory: true });
-    this.config = log.config;
     this.highWatermark = log.highWatermark;
     this.raiseLogStartOffset(log.logStartOffset);
-    this.readsPastGaps = log.readsPastGaps;
+    this.integrity.expectedEnd = log.integrity.expectedEnd;
+    this.integrity.isEndProven = log.integrity.isEndProven;
+    this.takePlaceOf(log);
+  }
+
+  /** Takes over the configuration, the owner and the reported losses of an earlier log of the same partition. */
+  takePlaceOf(log: PartitionLog): void {
+    this.config = log.config;
+    for (const range of log.integrity.ranges) if (range.kind === "lost") this.integrity.add(range);
     const { onDamaged, onExpired, onOffline } = log.#hooks;
     this.listen({ onDamaged, onExpired, onOffline });
   }
@@ -383,6 +491,14 @@ export class PartitionLog {
     this.#state.logStartOffset = target;
     if (this.highWatermark < target) this.highWatermark = target;
     this.#parts.epochs.truncateFromStart(target);
+    const damage = this.integrity.unreadableFrom(0);
+    if (damage !== undefined && damage.to <= target) {
+      const message = `log ${this.name} begins at offset ${target} now, behind the damaged ${
+        rangeText(damage)
+      }`;
+      this.context.report({ kind: "repaired", log: this.name, message });
+    }
+    this.integrity.onDeleted(target);
     const removal = this.#removeOld(options.deleteDelayMs ?? this.#config.fileDeleteDelayMs);
     void runSteps(removal, { loop: this.context, what: "log: remove segments" });
   }
@@ -404,9 +520,12 @@ export class PartitionLog {
 
   /** Writes the id of the topic beside the log; resolves when it is durable. Throws DiskError. */
   async saveTopicId(topicId: Uuid): Promise<void> {
+    // Two writes at once would use the same temporary file.
+    if (this.#savingTopicId !== null && topicId === this.#topicId) return await this.#savingTopicId;
     this.#topicId = topicId;
     const path = join(this.directory, PARTITION_METADATA);
-    await this.context.disk.writeFileAtomic(path, encodePartitionMetadata(topicId));
+    this.#savingTopicId = this.context.disk.writeFileAtomic(path, encodePartitionMetadata(topicId));
+    await this.#savingTopicId.finally(() => this.#savingTopicId = null);
   }
 
   /** Flushes, writes the files that a start without recovery needs, and closes. False when that was not possible. */
@@ -416,6 +535,13 @@ export class PartitionLog {
     const isClean = this.#offline === null && await closeCleanly(this, this.#parts);
     this.abandon();
     return isClean;
+  }
+
+  /** Closes an offline log. Resolves when none of its work uses the disk any more. */
+  async settle(): Promise<void> {
+    await this.#truncation.completed;
+    await this.rewrite(() => this.#parts.flusher.idle());
+    this.abandon();
   }
 
   /** Closes the files as they are, as a crash would leave them. */

@@ -6,6 +6,7 @@
 import { assert } from "../core/assert.ts";
 import type { Long } from "../core/long.ts";
 import { type Disk, DiskError, type DiskFile } from "../platform/disk.ts";
+import type { Clock } from "../platform/platform.ts";
 import { NO_TIMESTAMP } from "../records/batch.ts";
 import { readIfPresent } from "./checkpoint_file.ts";
 import {
@@ -33,6 +34,13 @@ const LOG_LAST = SEGMENT_FILE_SUFFIXES.toReversed();
  * file goes after the log.
  */
 export const ABORTED_LAST = [TIME_INDEX_SUFFIX, OFFSET_INDEX_SUFFIX, LOG_SUFFIX, TXN_INDEX_SUFFIX];
+
+/** Bytes are verified again after this time, because the system may have read them from the disk anew. */
+const TRUST_MS = 10 * 60_000;
+/** How often a file that is being read is checked for changes by others. */
+const REVIEW_INTERVAL_MS = 1000;
+/** The times of files and of this process are not equally exact. */
+const CLOCK_SLACK_MS = 10;
 
 /** Both indexes of a segment, which are built and dropped together. */
 export interface SegmentIndexes {
@@ -86,6 +94,7 @@ export class Segment implements Poolable {
   writtenFrom: number;
 
   readonly #disk: Disk;
+  readonly #clock: Clock;
   readonly #directory: string;
   readonly #pool: SegmentPool;
   #suffix = "";
@@ -95,9 +104,17 @@ export class Segment implements Poolable {
   /** A range that was read and verified. */
   #checkedFrom = 0;
   #checkedTo = 0;
+  /** When this process last wrote the file or began to verify it, and last looked at its time; Unix milliseconds. */
+  #trustedSinceMs = 0;
+  #reviewedMs = 0;
 
   constructor(
-    context: { readonly disk: Disk; readonly directory: string; readonly pool: SegmentPool },
+    context: {
+      readonly disk: Disk;
+      readonly clock: Clock;
+      readonly directory: string;
+      readonly pool: SegmentPool;
+    },
     state: {
       readonly baseOffset: number;
       readonly sizeBytes: number;
@@ -107,6 +124,7 @@ export class Segment implements Poolable {
     },
   ) {
     this.#disk = context.disk;
+    this.#clock = context.clock;
     this.#directory = context.directory;
     this.#pool = context.pool;
     this.baseOffset = state.baseOffset;
@@ -123,6 +141,7 @@ export class Segment implements Poolable {
 
   /** Notes that the batches in a range of the file were read and verified. */
   noteSound(from: number, to: number): void {
+    this.#trustedSinceMs ||= this.#clock.wallMs();
     if (from > this.#checkedTo || to < this.#checkedFrom) {
       this.#checkedFrom = from;
       this.#checkedTo = to;
@@ -132,10 +151,33 @@ export class Segment implements Poolable {
     }
   }
 
-  /** Whether a range need not be checked again: this process has written it, or has read all of it. */
+  /** Whether a range need not be checked again: this process has written it, or has read all of it, lately. */
   isSound(from: number, to: number): boolean {
+    this.#reviewTrust();
     if (from >= this.writtenFrom) return true;
     return from >= this.#checkedFrom && (to <= this.#checkedTo || this.#checkedTo >= this.writtenFrom);
+  }
+
+  #reviewTrust(): void {
+    const nowMs = this.#clock.wallMs();
+    if (Math.abs(nowMs - this.#reviewedMs) < REVIEW_INTERVAL_MS) return;
+    this.#reviewedMs = nowMs;
+    if (nowMs - this.#trustedSinceMs < TRUST_MS && !this.#isModified(nowMs)) return;
+    this.#trustedSinceMs = this.#checkedFrom = this.#checkedTo = 0;
+    this.writtenFrom = this.sizeBytes;
+  }
+
+  /** Whether somebody else has changed or removed the file. */
+  #isModified(nowMs: number): boolean {
+    try {
+      const modifiedMs = this.#disk.modifiedMs(this.path(LOG_SUFFIX)) - CLOCK_SLACK_MS;
+      // A time in the future is that of a file server's clock, and tells nothing.
+      return modifiedMs > this.#trustedSinceMs && modifiedMs <= nowMs;
+    } catch (error) {
+      // The read that verifies the bytes reports a failing disk.
+      if (!(error instanceof DiskError)) throw error;
+      return true;
+    }
   }
 
   /** The path of one of the segment's files. */
@@ -198,6 +240,7 @@ export class Segment implements Poolable {
       throw error;
     }
     this.sizeBytes = position + bytes.length;
+    this.#trustedSinceMs = this.#clock.wallMs();
   }
 
   /** Notes a batch that lies at `position` of the active segment, in Kafka's rhythm of index entries. */

@@ -17,6 +17,10 @@ export class TxnIndex {
     return this.#entries.length;
   }
 
+  get entries(): readonly TxnIndexEntry[] {
+    return this.#entries;
+  }
+
   at(entry: number): TxnIndexEntry {
     return this.#entries[entry]!;
   }

@@ -73,6 +73,11 @@ export const manualPages: readonly ManualPage[] = [
     load: () => import("./monitoring.md", { with: { type: "text" } }),
   },
   {
+    name: "damage",
+    brief: "How damaged records are found and repaired, and what to do about a loss",
+    load: () => import("./damage.md", { with: { type: "text" } }),
+  },
+  {
     name: "backup",
     brief: "Copy a node or a topic, and restore it",
     load: () => import("./backup.md", { with: { type: "text" } }),

@@ -13,6 +13,8 @@ export class PartitionTotals {
   atMinIsr = 0;
   /** Those whose log directory failed. */
   offlineReplicas = 0;
+  /** Those that lack records. */
+  readonly damaged: PartitionSample[] = [];
   reassigning = 0;
   /** The most records that any replica is behind its leader. */
   maxLag = 0;
@@ -29,6 +31,7 @@ export class PartitionTotals {
     if (one.isUnderMinIsr) this.underMinIsr++;
     if (one.isAtMinIsr) this.atMinIsr++;
     if (one.isOffline) this.offlineReplicas++;
+    if (one.damage.length > 0) this.damaged.push(one);
     if (one.isReassigning) this.reassigning++;
     for (const { lag } of one.followerLags) if (lag > this.maxLag) this.maxLag = lag;
     this.waitingFetches += one.waitingFetches;

@@ -106,6 +106,8 @@ export interface PartitionSample {
   readonly isReassigning: boolean;
   /** Whether its log cannot be used. */
   readonly isOffline: boolean;
+  /** The offsets that it lacks, without `to`: lost when no copy exists, otherwise waiting for a repair. */
+  readonly damage: readonly { readonly from: number; readonly to: number; readonly isLost: boolean }[];
   readonly replicas: number;
   readonly inSync: number;
   readonly leaderEpoch: number;

@@ -46,6 +46,7 @@ export function startCleaning(logs: LogManager, config: BrokerConfig): void {
     diskPercent: () => percentOrNull(config.get("log.retention.disk.percent")),
   });
   logs.startCompaction(compactionSettings(config));
+  logs.startScrubbing(() => config.get("log.scrub.interval.ms"));
   config.onChange(() => {
     logs.compaction.settings = compactionSettings(config);
     logs.context.producerIdExpirationMs = config.get("producer.id.expiration.ms");
@@ -84,6 +85,8 @@ export class LogReports {
     const fields = { log: event.log, reason: event.message };
     if (event.kind === "offline") return this.#logger.error("a log is offline", fields);
     if (event.kind === "damaged") return this.#logger.error("a log is damaged", fields);
+    if (event.kind === "repaired") return this.#logger.warn("repaired a log", fields);
+    if (event.kind === "lost") return this.#logger.error("records are lost", fields);
     if (event.kind === "uncleanable") return this.#logger.warn("a log is not compacted", fields);
     if (event.kind === "compacted") return this.#logger.debug("compacted a log", fields);
     if (event.kind === "unflushed") {

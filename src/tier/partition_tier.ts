@@ -169,6 +169,11 @@ export class PartitionTier {
     return this.#isLoaded;
   }
 
+  /** Whether the store was compared with the log, so that `copiedTo` of the log is right. */
+  get isReconciled(): boolean {
+    return this.#isReconciled;
+  }
+
   /** Whether the objects must be listed again, because a read has missed one. */
   get isStale(): boolean {
     return this.#schedule.hasMissed;

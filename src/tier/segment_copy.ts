@@ -11,12 +11,11 @@ import { LeaderEpochCache } from "../log/leader_epoch_cache.ts";
 import type { PartitionLog } from "../log/partition_log.ts";
 import { abortedTransactions } from "../log/producers/aborted_transactions.ts";
 import { ProducerSnapshotWriter } from "../log/producers/producer_snapshot.ts";
-import { scanBatches } from "../log/recovery/segment_scan.ts";
+import { checkSegment, firstDamage } from "../log/damage/segment_check.ts";
 import { newestMs } from "../log/retention/retention.ts";
 import type { Segment } from "../log/segment.ts";
 import { TxnIndex } from "../log/txn_index.ts";
 import type { DiskFile } from "../platform/disk.ts";
-import type { BatchView } from "../records/batch.ts";
 import { INDEXES, LOG, MANIFEST, segmentKey, type TieredPartition } from "./object_keys.ts";
 import { contentOf, type ObjectStore, StoreError } from "./object_store.ts";
 import { encodeManifest, INDEX_PARTS, type IndexRanges, type TieredSegment } from "./segment_manifest.ts";
@@ -49,7 +48,7 @@ export async function copySegment(store: ObjectStore, copy: SegmentCopy): Promis
   // A segment that the disk has corrupted must not be stored: another replica may have it intact.
   const { fault, lastCrc } = await scanned(copy);
   if (fault !== null) {
-    log.noteDamage(fault);
+    log.noteDamage(fault, segment.baseOffset);
     return null;
   }
   const id = copy.newId(lastCrc);
@@ -72,12 +71,13 @@ export async function copySegment(store: ObjectStore, copy: SegmentCopy): Promis
 }
 
 async function scanned({ log, segment }: SegmentCopy): Promise<{ fault: string | null; lastCrc: number }> {
-  let lastCrc = 0;
-  const onBatch = ({ crc }: BatchView) => void (lastCrc = crc);
-  const scan = scanBatches(segment, { checkCrc: true, endOffset: log.endOf(segment), onBatch });
   const work = { loop: log.context, what: "log: copy to a store", background: log.context };
-  const { end, fault } = await runSteps(scan, work);
-  return { fault: fault === null ? null : `${fault} at ${end} of ${segment.path(LOG_SUFFIX)}`, lastCrc };
+  const found = await runSteps(checkSegment(log, segment), work);
+  const damage = firstDamage(found);
+  return {
+    fault: damage === null ? null : `${segment.path(LOG_SUFFIX)} has ${damage}`,
+    lastCrc: found.lastCrc,
+  };
 }
 
 /** While the file is in use, the indexes stay in memory, too. */

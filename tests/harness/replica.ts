@@ -82,6 +82,7 @@ export async function replicaOn(
     clock: time.clock,
     counters: new BrokerCounters(),
     onIsrWish: () => void replica.wishes++,
+    onDamaged() {},
     onLateRole: () => void replica.lateRoles++,
     onExpired() {},
   };

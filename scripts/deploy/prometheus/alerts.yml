@@ -134,6 +134,14 @@ groups:
         annotations:
           summary: "{{ $labels.instance }}: {{ $labels.directory }} failed"
           description: "Its replicas cannot be used. Replace the disk and start the broker again."
+      - alert: SluiceRecordsMissing
+        expr: "sluice_broker_damaged_replicas > 0"
+        for: 5m
+        labels:
+          severity: critical
+        annotations:
+          summary: "{{ $labels.instance }}: {{ $value }} replicas lack records"
+          description: "No copy was found so far. `sluice doctor` names the offsets."
   - name: sluice-clients
     rules:
       - alert: SluiceGroupLags

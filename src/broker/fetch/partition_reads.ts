@@ -9,6 +9,7 @@ import {
   type RecordsSource,
 } from "../../log/read/log_read.ts";
 import { ErrorCode } from "../../protocol/error_codes.ts";
+import { batches } from "../../records/batch.ts";
 import { NO_NODE } from "../../core/ids.ts";
 import type { BrokerContext } from "../context.ts";
 import type { FetchedPartition } from "./session.ts";
@@ -75,6 +76,9 @@ export function readPartition(
   // Where nothing is left, there is nothing to diverge from (KAFKA-12996).
   if (fetchOffset < found.log.logStartOffset) return refusedRead(ErrorCode.OFFSET_OUT_OF_RANGE, replica);
   const diverging = divergence(found, wanted);
+  if ((diverging !== undefined || fetchOffset > found.log.logEndOffset) && reader.onAhead(found)) {
+    return refusedRead(ErrorCode.NOT_LEADER_OR_FOLLOWER, replica);
+  }
   if (diverging !== undefined) return { ...describe(found, reader), divergingEpoch: diverging };
   const refusal = isFirst ? reader.onFetch(found, wanted) : ErrorCode.NONE;
   if (refusal !== ErrorCode.NONE) return refusedRead(refusal, replica);
@@ -149,9 +153,10 @@ function finish(
   read: ReadRecords | ReadRefused,
   wanted: FetchedPartition,
 ): PartitionRead {
-  if (read.kind === "storage-error") return refusedRead(ErrorCode.KAFKA_STORAGE_ERROR, partition);
-  // A consumer that gets "out of range" jumps to another offset; damage must not make it skip the rest.
-  if (read.kind === "corrupt-message") return refusedRead(ErrorCode.CORRUPT_MESSAGE, partition);
+  // Clients retry after this error, until another replica leads or the damage is repaired.
+  if (read.kind === "storage-error" || read.kind === "corrupt-message") {
+    return refusedRead(ErrorCode.KAFKA_STORAGE_ERROR, partition);
+  }
   // The disk may have given it up meanwhile.
   if (read.kind !== "records" && isStored(partition, wanted, reader)) return describe(partition, reader);
   if (read.kind !== "records") return refusedRead(outOfRange(partition, wanted), partition);
@@ -159,11 +164,21 @@ function finish(
   if (records.byteLength === 0) return describe(partition, reader);
   const described = describe(partition, reader, records);
   if (!reader.readCommitted) return described;
+  if (partition.log.integrity.needsRepair) return withoutTransactions(described, records);
   const aborted = abortedTransactions(partition.log, wanted.fetchOffset, records);
   return aborted.length === 0 ? described : {
     ...described,
     abortedTransactions: aborted.map(({ producerId, firstOffset }) => ({ producerId, firstOffset })),
   };
+}
+
+/** While batches are missing, so may be the markers that tell which transactions were aborted. */
+function withoutTransactions(described: PartitionRead, records: RecordsSource): PartitionRead {
+  const bytes = new Uint8Array(records.byteLength);
+  records.writeTo(bytes);
+  return [...batches(bytes)].some((batch) => batch.isTransactional)
+    ? refusedRead(ErrorCode.KAFKA_STORAGE_ERROR, described.replica)
+    : { ...described, records: new BorrowedBytes(bytes, () => {}) };
 }
 
 /** A follower may not have these records yet; the client should retry. */

@@ -58,6 +58,8 @@ export interface FetchReader {
   placeAt(partition: Partition, fetchOffset: number): FetchPlace;
   /** Checks a new request and stores its information about the reader; returns an error code, or NONE. */
   onFetch(partition: Partition, wanted: FetchedPartition): number;
+  /** It has records that the partition lacks. Returns whether it must ask again instead of truncating its log. */
+  onAhead(partition: Partition): boolean;
   /** The answer when it may not read; null when it may. `isFirst` is false after a wait. */
   detour(partition: Partition, wanted: FetchedPartition, isFirst: boolean): Detour | null;
   /** Whether a follower may become the better one to read from. */
@@ -127,6 +129,10 @@ class ConsumerReader implements FetchReader {
     return ErrorCode.NONE;
   }
 
+  onAhead(): boolean {
+    return false;
+  }
+
   detour(partition: Partition, { fetchOffset }: FetchedPartition, isFirst: boolean): Detour | null {
     const rackId = this.#rackId;
     if (!this.mayReadFollowers || rackId === "" || !isFirst) return null;
@@ -186,6 +192,10 @@ class FollowerReader implements FetchReader {
     if (!isNamed || fetchOffset > partition.log.logEndOffset) return ErrorCode.NONE;
     const [replicaId, brokerEpoch] = [this.#id, this.#brokerEpoch];
     return partition.onFollowerFetch({ replicaId, brokerEpoch, fetchOffset, logStartOffset });
+  }
+
+  onAhead(partition: Partition): boolean {
+    return partition.onFollowerAhead(this.#id);
   }
 
   /** A follower is throttled only while no acknowledgement waits for it: it is not in sync, nor about to be. */

@@ -31,6 +31,7 @@ import type { FetchedPartition } from "../fetch/session.ts";
 import { type FetchPlace, type FetchWait, FetchWatch } from "../fetch/watch.ts";
 import type { PartitionRead } from "../fetch/partition_reads.ts";
 import type { FetchReader } from "../fetch/readers.ts";
+import { answerRepair } from "../repair/repair_reads.ts";
 
 type Answer = FetchResponse | Promise<FetchResponse>;
 type Topic = FetchResponse["responses"][number];
@@ -57,6 +58,7 @@ function answer(
   request: FetchRequest,
   context: RequestContext,
 ): Answer | Steps<Answer> {
+  if (request.isRepair) return answerRepair(broker, request, context);
   const session = broker.fetchSessions.find(request.sessionId);
   // Responses are sent in the order of the requests, so one that waits would block this one.
   if (session?.nextEpoch === request.sessionEpoch) session.links.waiting?.finish();

@@ -2,25 +2,52 @@
  * AlterReplicaLogDirs (34), versions 1 and 2: moves replicas of this broker to other log directories (KIP-113). The
  * answer says that a move has begun; DescribeLogDirs shows the copy as a future replica until it takes the old one's
  * place. A replica that is not here yet will be created where it was asked for, and is answered as not available.
+ * With Sluice's own field an operator accepts the loss of the records that replicas lack.
  */
 
+import { DiskError } from "../../platform/disk.ts";
+import { ErrorCode } from "../../protocol/error_codes.ts";
 import { alterReplicaLogDirs } from "../../protocol/messages/34_alter_replica_log_dirs.ts";
 import { ClusterRight } from "../../security/acl/rights.ts";
 import { type Handler, handler } from "../../server/registry.ts";
 import type { BrokerContext } from "../context.ts";
 
 export function alterReplicaLogDirsHandler(broker: BrokerContext): Handler {
-  return handler(alterReplicaLogDirs, async ({ dirs }) => {
+  return handler(alterReplicaLogDirs, async ({ dirs, acceptedLosses }) => {
     const results = new Map<string, { partitionIndex: number; errorCode: number }[]>();
-    for (const { path, topics } of dirs) {
+    const forEach = async (
+      topics: typeof acceptedLosses,
+      act: (name: string, index: number) => Promise<number>,
+    ) => {
       for (const { name, partitions } of topics) {
         const ofTopic = results.get(name) ?? [];
         results.set(name, ofTopic);
         for (const partitionIndex of partitions) {
-          ofTopic.push({ partitionIndex, errorCode: await broker.logMoves.move(name, partitionIndex, path) });
+          ofTopic.push({ partitionIndex, errorCode: await act(name, partitionIndex) });
         }
       }
+    };
+    for (const { path, topics } of dirs) {
+      await forEach(topics, (name, index) => broker.logMoves.move(name, index, path));
     }
+    await forEach(acceptedLosses, (name, index) => acceptLoss(broker, name, index));
     return { results: [...results].map(([topicName, partitions]) => ({ topicName, partitions })) };
   }, { needs: broker.access.onCluster(ClusterRight.ALTER) });
+}
+
+async function acceptLoss(
+  { replicas, damaged, logger }: BrokerContext,
+  topic: string,
+  index: number,
+): Promise<number> {
+  const partition = replicas.find(topic, index);
+  if (partition === undefined) return ErrorCode.REPLICA_NOT_AVAILABLE;
+  try {
+    await damaged.acceptLoss(partition);
+    return ErrorCode.NONE;
+  } catch (error) {
+    if (!(error instanceof DiskError)) throw error;
+    logger.error("could not record an accepted loss", { log: partition.log.name, reason: error.message });
+    return ErrorCode.KAFKA_STORAGE_ERROR;
+  }
 }

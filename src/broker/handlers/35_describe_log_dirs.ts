@@ -1,6 +1,6 @@
 /**
  * DescribeLogDirs (35): the log directory, its space (v4+, KIP-827) and the sizes of the replicas in it. A request
- * with Sluice's own tagged field also gets the segments of each replica, and the broker's time. All clients are told
+ * with Sluice's own tagged field also gets the segments and the damage of each replica, and the broker's time. All clients are told
  * which disks are slow.
  */
 
@@ -18,6 +18,7 @@ import type { BrokerContext } from "../context.ts";
 import { isCordoned } from "../log_configs.ts";
 import type { FutureReplica } from "../log_moves.ts";
 import type { Partition } from "../partition.ts";
+import { missingRecords } from "../repair/damaged_replicas.ts";
 
 export function describeLogDirsHandler(broker: BrokerContext): Handler {
   return handler(describeLogDirs, function* (request) {
@@ -113,6 +114,7 @@ function storageOf({ log }: Partition) {
     segmentCount: log.segments.list.length,
     logStartOffset: log.logStartOffset,
     logEndOffset: log.logEndOffset,
+    damage: missingRecords(log).map(({ from, to, isLost }) => ({ startOffset: from, endOffset: to, isLost })),
   };
   if (!log.config.cleanupCompact) return storage;
   let [cleanBytes, dirtyBytes] = [0, 0];

@@ -46,6 +46,25 @@ export const replicationMetrics: Metrics<BrokerView> = [
     read: ({ totals }) => totals.offlineReplicas,
     jmx: "kafka.server:type=ReplicaManager,name=OfflineReplicaCount",
   }),
+  gauge("sluice_broker_damaged_replicas", {
+    help: "Replicas here that lack records, until they are repaired or an operator accepts the loss.",
+    read: ({ totals }) => totals.damaged.length,
+  }),
+  gauge("sluice_broker_damaged_records", {
+    help:
+      "The offsets in each range that a replica here lacks; the state is missing while a copy may exist, then lost.",
+    labels: ["topic", "partition", "first_offset", "last_offset", "state"],
+    read: ({ totals }) =>
+      totals.damaged.flatMap(({ topic, partition, damage }) =>
+        damage.map(({ from, to, isLost }) =>
+          [[topic, partition, from, to - 1, isLost ? "lost" : "missing"], to - from] as const
+        )
+      ),
+  }),
+  counter("sluice_broker_scrubbed_bytes_total", {
+    help: "Bytes of closed segments that were verified in the background.",
+    read: ({ broker }) => broker?.replicas.logs.scrubbedBytes ?? 0,
+  }),
   counter("sluice_broker_isr_shrinks_total", {
     help: "Times that replicas left the ISR of a leader here.",
     read: ({ broker }) => broker?.replicas.counters.isrShrinks ?? 0,

@@ -9,6 +9,7 @@ import type { NodeId } from "../../core/ids.ts";
 import type { Logger } from "../../core/logger.ts";
 import { cutOffset } from "../../log/divergence.ts";
 import { ErrorCode, errorInfo } from "../../protocol/error_codes.ts";
+import { BatchView } from "../../records/batch.ts";
 import type { FetchedData, FollowedPartition } from "./followed_partition.ts";
 import { leaderOffsets } from "./leader_offsets.ts";
 import { leaderProducers } from "./leader_producers.ts";
@@ -117,8 +118,8 @@ export class LogRepairs {
       const fields = { partition: followed.name, leader: leaderId, reason: followed.refusal };
       if (followed.failures++ === 0) logger.error("what came from a leader cannot be appended", fields);
       // The logs agree up to here, but the leader's batches do not continue this log.
-      if (followed.isMisplaced && followed.failures === MAX_MISPLACED_FETCHES) {
-        followed.partition.log.noteDamage(followed.refusal);
+      if (followed.isMisplaced && followed.failures >= MAX_MISPLACED_FETCHES) {
+        return this.#realign(followed, data);
       }
       return resume(followed, backoffMs);
     }
@@ -127,6 +128,21 @@ export class LogRepairs {
       if (taken === "grown" && followed.partition.acksNeedFlush) this.flush(followed);
       else resume(followed, taken === "retry" ? backoffMs : 0);
     });
+  }
+
+  /** Cuts the log to where the leader's batch begins: the offsets of the last batches here are damaged. */
+  #realign(followed: FollowedPartition, { records }: FetchedData): void {
+    const { logger, backoffMs, hold, resume } = this.#parts;
+    const { partition, partition: { log } } = followed;
+    const { highWatermark, logEndOffset: from } = log;
+    const to = new BatchView(records!).baseOffset;
+    if (to >= from) return resume(followed, backoffMs);
+    logger.warn("a log is cut to where its leader's batch begins", { partition: followed.name, from, to });
+    hold(followed);
+    void partition.cut(async () => {
+      await log.truncateTo(to);
+      log.expectEnd(highWatermark);
+    }).then(() => resume(followed, backoffMs));
   }
 
   /** With `flush.messages=1` only flushed records of a follower count. */

@@ -1,9 +1,11 @@
 /** The checks, one function for each kind of problem. Without an answer a check never reports success. */
 
 import { describeLogDirs, type LogDirDescription } from "../../client/admin/cluster.ts";
+import { damagedReplicas } from "../../client/admin/losses.ts";
 import type { ClusterOverview } from "../../client/admin/overview.ts";
 import type { Cluster } from "../../client/cluster.ts";
 import { humanBytes } from "../../core/amounts.ts";
+import { rangeText } from "../../log/damage/integrity.ts";
 import type { CliContext } from "../context.ts";
 import { brokerFindings } from "./broker_checks.ts";
 import type { Finding } from "./finding.ts";
@@ -28,6 +30,7 @@ export async function findingsOf(
     ...await brokerFindings(cluster, overview),
     ...controllers(overview),
     partitions(overview),
+    ...records(dirs),
     ...disks(dirs, overview),
     ...strays(dirs),
     ...remoteStorage(dirs),
@@ -82,6 +85,23 @@ function partitions({ totals, quorum }: ClusterOverview): Finding {
   return quorum === null
     ? { status: "note", check, detail: "without a controller nobody knows whether they have their replicas" }
     : { status: "ok", check, detail: `all ${totals.partitions} have a leader and every replica` };
+}
+
+/** One finding for each range of offsets that a replica lacks. */
+function records(dirs: readonly LogDirDescription[]): Finding[] {
+  return damagedReplicas(dirs).flatMap(({ topic, partition, brokerId, storage }) =>
+    storage!.damage.map(({ startOffset: from, endOffset: to, isLost }): Finding => {
+      const command = `"sluice topic accept-loss ${topic} --partition ${partition}"`;
+      const offsets = rangeText({ from, to });
+      return {
+        status: "wrong",
+        check: `records of ${topic}-${partition}`,
+        detail: isLost
+          ? `broker ${brokerId} has lost ${offsets}, and no replica has a copy; ${command} accepts the loss`
+          : `broker ${brokerId} lacks ${offsets}, and waits for a copy; start all brokers, or accept the loss with ${command}`,
+      };
+    })
+  );
 }
 
 function disks(dirs: readonly LogDirDescription[], { brokers }: ClusterOverview): Finding[] {

@@ -79,6 +79,12 @@ export interface ReplicaStorage {
   /** The bytes that are compacted, and those that are not yet; null for topics without compaction. */
   readonly cleanBytes: number | null;
   readonly dirtyBytes: number | null;
+  /** The offsets that it lacks, without `endOffset`: lost when no copy exists, otherwise waiting for a repair. */
+  readonly damage: readonly {
+    readonly startOffset: number;
+    readonly endOffset: number;
+    readonly isLost: boolean;
+  }[];
 }
 
 /** A directory of a broker. */
@@ -210,5 +216,6 @@ function storageOf(one: DescribedPartition): ReplicaStorage | null {
     bytesPerSecond: one.bytesPerSecond < 0 ? null : one.bytesPerSecond,
     cleanBytes: one.cleanBytes < 0 ? null : one.cleanBytes,
     dirtyBytes: one.dirtyBytes < 0 ? null : one.dirtyBytes,
+    damage: one.damage,
   };
 }

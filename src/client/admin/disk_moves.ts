@@ -1,6 +1,7 @@
 /** Moves of replicas between the log directories of their brokers (KIP-113). */
 
 import { alterReplicaLogDirs } from "../../protocol/messages/34_alter_replica_log_dirs.ts";
+import type { Decoded } from "../../protocol/schema.ts";
 import type { Cluster } from "../cluster.ts";
 import { mustSucceed } from "../errors.ts";
 import { requestTopics, type TopicPartition } from "../leaders.ts";
@@ -28,14 +29,20 @@ export async function moveToDirectories(
       path,
       topics: requestTopics(group, ({ partition }) => partition),
     }));
-    const { results } = await cluster.send(brokerId, alterReplicaLogDirs, { dirs });
-    for (const { topicName, partitions } of results) {
-      for (const { partitionIndex, errorCode } of partitions) {
-        outcomes.push({ name: `${topicName}-${partitionIndex}`, errorCode, errorMessage: null });
-      }
-    }
+    outcomes.push(...outcomesOfReplicas(await cluster.send(brokerId, alterReplicaLogDirs, { dirs })));
   }
   return outcomes;
+}
+
+/** The outcomes in a response, named `topic-partition`. */
+export function outcomesOfReplicas({ results }: Decoded<typeof alterReplicaLogDirs.response>): Outcome[] {
+  return results.flatMap(({ topicName, partitions }) =>
+    partitions.map(({ partitionIndex, errorCode }) => ({
+      name: `${topicName}-${partitionIndex}`,
+      errorCode,
+      errorMessage: null,
+    }))
+  );
 }
 
 /** Limits the bytes a second that each broker copies between its directories; null removes the limit. Throws `BrokerError`. */

@@ -54,6 +54,11 @@ export const sluiceConfigs = {
     5_000,
     { min: 0, update: "cluster-wide", acts: true, own: true },
   ),
+  "log.scrub.interval.ms": long(
+    "The time in which all closed segments are read and verified once, in the background; 0 means never.",
+    14 * 24 * 3_600_000,
+    { min: 0, update: "cluster-wide", acts: true, own: true },
+  ),
   "leader.rebalance.delay.ms": long(
     "How long after preferred replicas are back in sync they lead again, if auto.leader.rebalance.enable is set.",
     10_000,

@@ -72,7 +72,8 @@ function assign(
   if (partition === undefined) return ErrorCode.UNKNOWN_TOPIC_OR_PARTITION;
   const at = partition.replicas.indexOf(broker.id);
   if (at < 0) return ErrorCode.NOT_LEADER_OR_FOLLOWER;
-  const isNeeded = [...partition.isr, ...partition.elr].every((id) => id === broker.id);
+  // The last replica in sync stays, and repairs itself: an eligible one may be away for long.
+  const isNeeded = (partition.isr.length > 0 ? partition.isr : partition.elr).every((id) => id === broker.id);
   if (directory === LOST_DIRECTORY && isNeeded) return ErrorCode.INELIGIBLE_REPLICA;
   // Its former disk is lost or not mounted, so this log is empty. Without a leader it must not count as a possible
   // one. A replica that is still eligible has moved here before that disk failed: at its registration a broker loses

@@ -70,12 +70,19 @@ export async function compactLog(
   plan: CompactionPlan,
   options: CompactionOptions,
 ): Promise<CompactionResult> {
-  return await new Compaction(log, plan, options).run();
+  return await log.rewrite(() => new Compaction(log, plan, options).run());
 }
 
 /** An invalid batch: copying it would hide the damage, or lose the data after it. */
 class Damage extends Error {
   override readonly name = "Damage";
+  /** The base offset of its segment. */
+  readonly offset: number;
+
+  constructor(message: string, offset: number) {
+    super(message);
+    this.offset = offset;
+  }
 }
 
 class Compaction {
@@ -154,7 +161,7 @@ class Compaction {
       if (error instanceof Stopped) return "interrupted";
       if (!(error instanceof Damage)) throw error;
       log.context.report({ kind: "uncleanable", log: log.name, message: error.message });
-      log.noteDamage(error.message);
+      log.noteDamage(error.message, error.offset);
       return "damaged";
     }
   }
@@ -234,13 +241,16 @@ class Compaction {
     if (fault === null) return;
     if (segment.deleted) throw new Stopped("the segment is being removed");
     const path = segment.path(LOG_SUFFIX);
-    throw new Damage(`does not compact ${this.#log.name} any more: ${path} holds a batch with ${fault}`);
+    throw new Damage(
+      `cannot compact ${this.#log.name}: ${path} holds a batch with ${fault}`,
+      segment.baseOffset,
+    );
   }
 
   /** Copies what stays of some segments into one and puts it in their place. False when that was not possible. */
   *#compactGroup(group: readonly Segment[], filter: BatchFilter): Steps<boolean> {
     const { context, directory, config } = this.#log;
-    const compacted = new Segment({ disk: context.disk, pool: context.pool, directory }, {
+    const compacted = new Segment({ ...context, directory }, {
       baseOffset: group[0]!.baseOffset,
       sizeBytes: 0,
       createdMs: context.clock.monotonicMs(),

@@ -74,8 +74,8 @@ export class CompactionRunner {
   };
   readonly #context: LogContext;
   readonly #directories: readonly LogDirectory[];
-  /** Logs that are damaged: they are left alone until the next start. */
-  readonly #uncleanable = new Set<PartitionLog>();
+  /** Logs that are damaged, with their counts of repairs: they are left alone until the next repair or start. */
+  readonly #uncleanable = new Map<PartitionLog, number>();
   /** Logs that found no room on their disk, or could open no file, when they were last compacted. */
   readonly #short = new WeakSet<PartitionLog>();
   readonly #quota: ByteQuota;
@@ -123,7 +123,9 @@ export class CompactionRunner {
   }
 
   async #run(): Promise<void> {
-    for (const log of this.#uncleanable) if (log.closed) this.#uncleanable.delete(log);
+    for (const [log, repairs] of this.#uncleanable) {
+      if (log.closed || log.integrity.repairs !== repairs) this.#uncleanable.delete(log);
+    }
     let hasProgress = true;
     while (hasProgress && this.#mayRun) {
       hasProgress = false;
@@ -159,7 +161,8 @@ export class CompactionRunner {
   }
 
   #mayBeCompacted(log: PartitionLog): boolean {
-    return log.config.cleanupCompact && !log.isBusy && log.segments.count > 1 && !this.#uncleanable.has(log);
+    return log.config.cleanupCompact && !log.isBusy && log.segments.count > 1 &&
+      !this.#uncleanable.has(log) && !log.integrity.needsRepair;
   }
 
   #plan(log: PartitionLog): Promise<CompactionPlan> {
@@ -170,6 +173,7 @@ export class CompactionRunner {
   async #compact({ log, directory }: Candidate): Promise<boolean> {
     if (!this.#mayBeCompacted(log)) return false;
     const before = log.firstDirtyOffset;
+    const { repairs } = log.integrity;
     const startedMs = this.#context.clock.monotonicMs();
     const result = await this.#attempt(log, async () => {
       const plan = await this.#plan(log);
@@ -181,7 +185,7 @@ export class CompactionRunner {
     });
     if (result === null) return false;
     this.#count(result, this.#context.clock.monotonicMs() - startedMs);
-    if (result.outcome === "damaged") this.#uncleanable.add(log);
+    if (result.outcome === "damaged") this.#uncleanable.set(log, repairs);
     if (result.outcome !== "done") return false;
     this.#short.delete(log);
     this.#report(log, result);
@@ -197,7 +201,7 @@ export class CompactionRunner {
       ioBufferBytes,
       quota: this.#quota,
       isUrgent: this.#isUrgent,
-      isStopped: () => !this.#mayRun || log.closed,
+      isStopped: () => !this.#mayRun || log.closed || log.integrity.needsRepair,
     });
   }
 
@@ -235,7 +239,7 @@ export class CompactionRunner {
     const { isPassing } = error;
     if (isPassing && this.#short.has(log)) return;
     if (isPassing) this.#short.add(log);
-    else this.#uncleanable.add(log);
+    else this.#uncleanable.set(log, log.integrity.repairs);
     const message = isPassing
       ? `could not compact ${log.name}, and will try again: ${error.message}`
       : `does not compact ${log.name} any more: ${error.message}`;

@@ -8,6 +8,7 @@ import type { Steps } from "../../core/steps.ts";
 import { DiskError } from "../../platform/disk.ts";
 import {
   CLEANED_SUFFIX,
+  DELETED_SUFFIX,
   LOG_SUFFIX,
   offsetOfName,
   offsetPath,
@@ -30,10 +31,11 @@ export async function swapSegments(
   old: readonly Segment[],
   compacted: Segment,
 ): Promise<boolean> {
+  const { truncations } = log;
   await compacted.withFile((file) => file.sync());
   await compacted.saveIndexes({ sync: true });
   return await log.holdOffCuts(async () => {
-    if (!await exchange(log, old, compacted)) return false;
+    if (truncations !== log.truncations || !await exchange(log, old, compacted)) return false;
     await finishExchange(log, old, compacted);
     return true;
   });
@@ -107,6 +109,8 @@ async function finishExchange(
     await context.disk.syncDirectory(directory);
     if (!compacted.deleted && !log.closed) compacted.rename("");
     await context.disk.syncDirectory(directory);
+    // The next swap of this segment replaces the `.deleted` file that explains its size.
+    await log.saveInventory();
   } catch (error) {
     if (error instanceof DiskError) log.fail(error);
     throw error;
@@ -160,18 +164,21 @@ function completeSwaps(names: readonly string[]): number[] {
 function removeSegmentFiles(context: LogContext, directory: string, baseOffset: number): void {
   // The log itself is removed last: while it exists, the other files to remove exist too.
   for (const suffix of SEGMENT_FILE_SUFFIXES.toReversed()) {
-    context.disk.remove(offsetPath(directory, baseOffset, suffix));
+    const path = offsetPath(directory, baseOffset, suffix);
+    // Its new name tells the check of the inventory that it went on purpose.
+    if (suffix === LOG_SUFFIX) context.disk.rename(path, path + DELETED_SUFFIX);
+    else context.disk.remove(path);
   }
 }
 
 /** The offset behind the last batch of a `.swap` file; one behind its base when it is empty. */
 function* endOfSwap(context: LogContext, directory: string, baseOffset: number): Steps<number> {
-  const { disk, pool } = context;
+  const { disk } = context;
   const path = offsetPath(directory, baseOffset, LOG_SUFFIX) + SWAP_SUFFIX;
   const sizeBytes = disk.fileSize(path);
   let end = baseOffset + 1;
   if (sizeBytes === 0) return end;
-  const segment = new Segment({ disk, pool, directory }, {
+  const segment = new Segment({ ...context, directory }, {
     baseOffset,
     sizeBytes,
     createdMs: 0,

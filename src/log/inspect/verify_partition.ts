@@ -5,7 +5,17 @@ import { type Disk, DiskError } from "../../platform/disk.ts";
 import type { BatchView } from "../../records/batch.ts";
 import { readControlKey } from "../../records/control_record.ts";
 import { recordsOf } from "../../records/record.ts";
-import { CUT_SUFFIX, LEADER_EPOCH_CHECKPOINT, LOG_SUFFIX, offsetOfName, offsetPath } from "../file_names.ts";
+import { rangeText } from "../damage/integrity.ts";
+import { decodeHoldings } from "../damage/inventory.ts";
+import { checkInventory, type FoundFiles } from "../damage/inventory_check.ts";
+import {
+  CUT_SUFFIX,
+  INVENTORY,
+  LEADER_EPOCH_CHECKPOINT,
+  LOG_SUFFIX,
+  offsetOfName,
+  offsetPath,
+} from "../file_names.ts";
 import type { EpochEntry } from "../leader_epoch_cache.ts";
 import { join } from "../paths.ts";
 import { decodeProducerSnapshot } from "../producers/producer_snapshot.ts";
@@ -45,6 +55,7 @@ export async function verifyPartition(options: VerifyPartitionOptions): Promise<
   const epochs = smallFiles(options, names);
   const nextOffset = await verifySegments(options, names, epochs);
   if (nextOffset !== null) compareCheckpoints(options, nextOffset);
+  if (names.includes(INVENTORY)) compareInventory(options, { names, epochs });
   for (const name of names) {
     const path = join(directory, name);
     const kind = knownFile(path)?.kind;
@@ -53,7 +64,10 @@ export async function verifyPartition(options: VerifyPartitionOptions): Promise<
         report.note(path, "left behind by a stop in the middle; the next start deals with it");
       }
     } else if (name.endsWith(CUT_SUFFIX)) {
-      report.note(path, "what a recovery has cut off the log; remove the file once you have looked at it");
+      report.note(
+        path,
+        "bytes that a recovery or a repair has cut out of the log; remove the file once you have looked at it",
+      );
     } else if (kind === "producer-snapshot") verifySnapshot(options, path);
     else if (kind === "metadata-snapshot") await verifyMetadataSnapshot(options, path);
   }
@@ -112,6 +126,30 @@ async function verifySegments(
     nextOffset = found.isCut ? null : found.nextOffset;
   }
   return nextOffset;
+}
+
+/** The closed segments that the log should have, and the damage that its broker knows of. */
+function compareInventory(
+  options: VerifyPartitionOptions,
+  found: Pick<FoundFiles, "names" | "epochs">,
+): void {
+  const { disk, report, directory, logStartOffset = 0, recoveryPoint = 0 } = options;
+  const path = join(directory, INVENTORY);
+  report.attempt(path, () => {
+    const holdings = decodeHoldings(disk.readFile(path));
+    for (const range of holdings.ranges) {
+      if (range.kind !== "repaired") {
+        report.damage(directory, `its broker has marked ${rangeText(range)} as ${range.kind}`);
+      }
+    }
+    // A running broker changes the files between two looks.
+    if (options.isLive) return;
+    const sizeOf = (name: string) => disk.fileSize(join(directory, name));
+    const facts = { ...found, sizeOf, logStartOffset, recoveryPoint, isAllWritten: !options.isUnclean };
+    for (const range of checkInventory(holdings, facts).damage) {
+      report.damage(directory, `${range.reason}: ${rangeText(range)}`);
+    }
+  });
 }
 
 /** Offsets that the broker has promised must be there. */

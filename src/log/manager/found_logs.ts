@@ -2,7 +2,7 @@
 
 import { type Steps, waitFor } from "../../core/steps.ts";
 import type { DirectoryLock, Disk } from "../../platform/disk.ts";
-import { isMarked, partitionIn } from "../directory_entries.ts";
+import { isMarked, namesMarkedAs, partitionIn } from "../directory_entries.ts";
 import {
   DELETE_DIRECTORY_SUFFIX,
   LOG_SUFFIX,
@@ -70,13 +70,15 @@ export class LogSearch {
     const { disk } = this.#context;
     yield makeDurableDirectory(disk, directory.path);
     if (this.#options.lock !== false) this.locks.push(disk.lockDirectory(directory.path));
-    const { isKnown, savedOf } = this.#readCheckpoints(directory);
+    const { isKnown, savedOf, names } = this.#readCheckpoints(directory);
     const closedEpoch = yield* waitFor(directory.takeCleanShutdownMarker());
     const killedEpoch = closedEpoch === null ? directory.killedEpoch() : null;
     const lastEnd = closedEpoch !== null ? "closed" : killedEpoch !== null ? "killed" : "unknown";
+    const deleted: string[] = [];
     for (const { name, isDirectory } of disk.list(directory.path)) {
       if (!isDirectory) continue;
-      if (isMarked(name, DELETE_DIRECTORY_SUFFIX)) disk.remove(join(directory.path, name));
+      if (isMarked(name, DELETE_DIRECTORY_SUFFIX)) deleted.push(name);
+      for (const explained of namesMarkedAs(name, names)) names.delete(explained);
       yield;
       const copied = partitionOfFuture(name);
       const partition = copied ?? partitionIn(disk, directory.path, name, isKnown);
@@ -87,6 +89,19 @@ export class LogSearch {
       (copied === null ? found.logs : found.copies).push({ directory, name, saved, isNamesake, lastEnd });
       directory.unopened.set(found.name, saved);
     }
+    for (const name of names) {
+      if (directory.unopened.has(name)) continue;
+      const saved = savedOf(name);
+      // A power cut may take a new directory with its records, unless they were flushed.
+      const highWatermark = lastEnd === "unknown"
+        ? Math.min(saved.highWatermark, saved.recoveryPoint)
+        : saved.highWatermark;
+      if (endOf({ ...saved, highWatermark }) > saved.logStartOffset) {
+        directory.vanished.set(name, { ...saved, highWatermark });
+      }
+    }
+    if (deleted.length > 0) yield directory.forgetRemoved();
+    for (const name of deleted) disk.remove(join(directory.path, name));
     return closedEpoch ?? killedEpoch ?? -1;
   }
 
@@ -98,6 +113,8 @@ export class LogSearch {
     const highWatermarks = directory.readCheckpoint("highWatermarks", report);
     const cleanerOffsets = directory.readCheckpoint("cleanerOffsets", report);
     return {
+      // This file is written most often.
+      names: new Set(highWatermarks.keys()),
       isKnown: (name: string) => recoveryPoints.has(name),
       savedOf: (name: string): SavedOffsets => ({
         recoveryPoint: recoveryPoints.get(name) ?? 0,
@@ -116,6 +133,11 @@ export class LogSearch {
     }
     return found;
   }
+}
+
+/** The offset that a log had reached by its checkpoints. */
+export function endOf({ recoveryPoint, highWatermark }: SavedOffsets): number {
+  return Math.max(recoveryPoint, highWatermark);
 }
 
 /** How much has to be read of a log to check it, in bytes: from the segment of its recovery point on. */

@@ -4,6 +4,7 @@
  */
 
 import type { Steps } from "../../core/steps.ts";
+import { DiskError } from "../../platform/disk.ts";
 import { MOVED_MARKER, PARTITION_METADATA } from "../file_names.ts";
 import type { LogConfig } from "../log_config.ts";
 import type { LogContext } from "../log_context.ts";
@@ -76,6 +77,14 @@ export class LogOpener {
         directory.removeRunningMarker();
       },
     });
+    // The next start would take the offsets in the checkpoint files for records that it lacks.
+    if (one.saved.highWatermark > log.logEndOffset) directory.isHighWatermarkAhead = true;
+    if (log.isShort) {
+      directory.unopened.set(name, log);
+      yield directory.writeCheckpoints().catch((error) => {
+        if (!(error instanceof DiskError && error.isPassing)) throw error;
+      });
+    }
     return { found: one, log, disk };
   }
 
@@ -89,6 +98,7 @@ export class LogOpener {
       ...saved,
       cleanShutdown: lastEnd === "closed",
       isAllWritten: lastEnd === "killed",
+      isRepairable: true,
     });
   }
 

@@ -20,6 +20,7 @@ import type { LogDirectory } from "../log_directory.ts";
 import type { LogDisk } from "../log_disk.ts";
 import type { PartitionLog } from "../partition_log.ts";
 import { join } from "../paths.ts";
+import { openLog } from "../recovery/log_loader.ts";
 import { removeDirectoryGradually } from "../retention/gradual_removal.ts";
 import type { FoundLog } from "./found_logs.ts";
 import type { LogScheduler } from "./scheduler.ts";
@@ -81,6 +82,7 @@ export class OpenLogs {
       onCut: async () => {
         await directory.writeCheckpoint("recoveryPoints");
         await directory.writeCheckpoint("logStartOffsets");
+        await directory.writeCheckpoint("highWatermarks");
       },
       onFailed: (error) => {
         this.#offline.add(log);
@@ -104,6 +106,41 @@ export class OpenLogs {
   replace(current: PartitionLog, next: PartitionLog): void {
     this.directoryOf(current).logs.delete(current.name);
     this.#byName.set(next.name, next);
+  }
+
+  /**
+   * Opens an offline log again from its files, and puts the result in its place. Null when the log was deleted
+   * meanwhile. Throws DiskError; then the log stays offline.
+   */
+  async reopen(log: PartitionLog): Promise<PartitionLog | null> {
+    await log.settle();
+    const isCurrent = () => this.#byName.get(log.name) === log && !this.#scheduler.stopped;
+    if (!isCurrent()) return null;
+    const { directory, config, recoveryPoint, logStartOffset, highWatermark, firstDirtyOffset, topicId } =
+      log;
+    const next = await openLog(log.context, {
+      ...{ directory, config, recoveryPoint, logStartOffset, highWatermark, firstDirtyOffset },
+      cleanShutdown: false,
+      isRepairable: true,
+    });
+    try {
+      next.expectEnd(Math.max(log.logEndOffset, log.integrity.expectedEnd));
+      if (next.topicId === null && topicId !== null) await next.saveTopicId(topicId);
+      await next.saveInventory();
+      if (!isCurrent()) return null;
+      next.takePlaceOf(log);
+      this.adopt(next, this.directoryOf(log), this.diskOf(log));
+      this.#forget(log);
+      return next;
+    } finally {
+      if (this.#byName.get(log.name) !== next) next.abandon();
+    }
+  }
+
+  #forget(log: PartitionLog): void {
+    this.#diskOf.delete(log);
+    this.#directoryOf.delete(log);
+    this.#offline.delete(log);
   }
 
   /** Deletes a log, its files after `file.delete.delay.ms`. Throws DiskError. */
@@ -147,9 +184,7 @@ export class OpenLogs {
     const partition = parsePartitionDirectoryName(log.name)!;
     const target = join(directory.path, markedName(partition, uniqueId(this.#context.random), mark));
     log.abandon();
-    this.#diskOf.delete(log);
-    this.#directoryOf.delete(log);
-    this.#offline.delete(log);
+    this.#forget(log);
     if (this.#byName.get(log.name) === log) this.#byName.delete(log.name);
     if (directory.logs.get(log.name) === log) directory.logs.delete(log.name);
     disk.end(log.directory, target);
@@ -183,9 +218,10 @@ export class OpenLogs {
     const work = { loop: this.#context, what: "log: remove deleted logs" };
     this.#isRemoving = true;
     while (this.#due.length > 0) {
-      for (const [{ path }, logs] of Map.groupBy(this.#due.splice(0), ({ directory }) => directory)) {
+      for (const [directory, logs] of Map.groupBy(this.#due.splice(0), ({ directory }) => directory)) {
         // The new names must be durable before any file goes, or a power cut could bring back a log without it.
-        if (!await isDone(this.#context.disk.syncDirectory(path))) continue;
+        if (!await isDone(this.#context.disk.syncDirectory(directory.path))) continue;
+        if (!await isDone(directory.forgetRemoved())) continue;
         await runSteps(mapInGroups(logs, ({ target }) => isDone(this.#removeFiles(target))), work);
       }
     }

@@ -59,15 +59,20 @@ export class LogStartup {
   }
 
   /** Opens the logs of the directories. Throws DiskError: "locked" when another process uses one. */
-  async open(directories: Iterable<LogDirectory>): Promise<void> {
+  async open(directories: readonly LogDirectory[]): Promise<void> {
     const late = await runSteps(this.#open(directories), { loop: this.#context, what: "log: start" });
     if (late.length > 0) await this.unchecked.start(late, this.#options.checkLater!.isUrgent);
   }
 
   /** Opens the logs, and returns those that are left to {@link UncheckedLogs}. */
-  *#open(directories: Iterable<LogDirectory>): Steps<FoundPartition[]> {
+  *#open(directories: readonly LogDirectory[]): Steps<FoundPartition[]> {
     for (const directory of directories) {
       this.#previousBrokerEpoch = Math.min(this.#previousBrokerEpoch, yield* this.#search.look(directory));
+    }
+    for (const { vanished } of directories) {
+      // It has moved to another directory.
+      for (const name of vanished.keys()) if (this.#search.partitions.has(name)) vanished.delete(name);
+      if (vanished.size > 0) this.#previousBrokerEpoch = -1;
     }
     const { checkLater } = this.#options;
     const late: FoundPartition[] = [];

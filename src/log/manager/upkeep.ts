@@ -82,12 +82,13 @@ function* eachLog(logs: OpenLogs, task: (log: PartitionLog) => void): PlainSteps
 
 /**
  * Limits the data to check after a power cut to a period of time, however busy the node is. It flushes one log after
- * the other: the system has already written most of the data, and nobody waits.
+ * the other: the system has already written most of the data, and nobody waits. Logs without an inventory get one.
  */
 async function flushOld({ context, logs, scheduler }: UpkeepParts): Promise<void> {
   for (const log of logs.values()) {
     if (scheduler.stopped) return;
     if (unflushedMs(log, context.clock) >= UNFLUSHED_MS) await log.flush();
+    if (!log.isBusy && log.isInventoryUnsaved) await scheduler.forLog(log, () => log.saveInventory());
   }
 }
 

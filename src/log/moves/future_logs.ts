@@ -76,6 +76,7 @@ export class FutureLogs {
       config,
       topicId,
       startOffset,
+      isRepairable: true,
     });
     this.#copies.set(name, log);
     this.#logs.attach(log, directory, disk);
@@ -97,8 +98,8 @@ export class FutureLogs {
   async resume(copy: PartitionLog, current: PartitionLog): Promise<void> {
     this.#copies.set(copy.name, copy);
     this.#context.disk.remove(join(current.directory, MOVED_MARKER));
-    // The copy belongs to an earlier topic of the same name.
-    if (copy.topicId !== current.topicId) await beginAnew(copy, current);
+    // The copy belongs to an earlier topic of the same name, or is damaged.
+    if (copy.topicId !== current.topicId || copy.damage !== null) await beginAnew(copy, current);
     else await matchLogs(copy, current);
     if (current.topicId !== null) await copy.saveTopicId(current.topicId);
   }

@@ -37,7 +37,7 @@ export function offsetForTimestamp(log: PartitionLog, timestampMs: Long): Promis
       if (found !== null) return found;
     }
     return null;
-  });
+  }, { isFirstMatch: true });
 }
 
 /** The first of the records that have the largest timestamp of the log. */
@@ -72,14 +72,24 @@ function* findLargest(
   return best === null ? null : (yield* findInSegment(log, best, bestMs)) ?? "gone";
 }
 
-async function search(log: PartitionLog, find: () => Steps<TimestampSearch>): Promise<TimestampSearch> {
+/** With `isFirstMatch`, the records behind the one that is found do not matter. */
+async function search(
+  log: PartitionLog,
+  find: () => Steps<TimestampSearch>,
+  { isFirstMatch = false } = {},
+): Promise<TimestampSearch> {
   if (log.offline !== null || log.closed) return "storage-error";
   try {
-    return await runSteps(find(), { loop: log.context, what: SEARCH });
+    const found = await runSteps(find(), { loop: log.context, what: SEARCH });
+    // A damaged batch may hold the right answer.
+    const damagedFrom = log.integrity.unreadableFrom(log.logStartOffset)?.from ?? Infinity;
+    const isDoubtful =
+      damagedFrom < (isFirstMatch && typeof found === "object" ? found?.offset ?? Infinity : Infinity);
+    return isDoubtful ? "storage-error" : found;
   } catch (error) {
     if (!(error instanceof DiskError)) throw error;
     // A segment was removed meanwhile: repeats the search.
-    if (isAboutRemoved(error) && !log.closed) return await search(log, find);
+    if (isAboutRemoved(error) && !log.closed) return await search(log, find, { isFirstMatch });
     if (!log.closed && !error.isPassing) log.fail(error);
     return "storage-error";
   }
@@ -140,6 +150,8 @@ function* findInSegment(
   yield* scanBatches(segment, {
     from: indexes.offsets.positionFor(indexes.times.offsetBefore(timestampMs)),
     endOffset: log.endOf(segment),
+    checkCrc: true,
+    onFault: (fault) => (log.noteDamage(`a search by time found ${fault}`, segment.baseOffset), false),
     onBatch: (batch, _position, wholeBatch) => {
       if (batch.maxTimestamp < timestampMs || batch.lastOffset < log.logStartOffset) return true;
       const record = wholeBatch

@@ -24,15 +24,22 @@ export async function loadRecords(
   maxBytes: number,
   options: ReadOptions,
 ): Promise<ReadRecords | ReadRefused> {
-  const { truncations } = log;
+  const { truncations, integrity: { repairs } } = log;
   try {
     const bytes = await log.context.pool.reads.run(() => readFrom(log, fetchOffset, maxBytes, options));
     // After a truncation the bytes may be half old and half new.
     if (truncations !== log.truncations) return await readAgain(log, fetchOffset, maxBytes, options);
     if (log.offline !== null || log.closed) return STORAGE_ERROR;
     if (bytes instanceof SegmentDamage) {
-      log.noteDamage(`at offset ${fetchOffset}: ${bytes.fault}`);
+      log.noteDamage(`at offset ${fetchOffset}: ${bytes.fault}`, bytes.offset ?? fetchOffset);
       return CORRUPT;
+    }
+    // Damage may have been found meanwhile, and this read may have stepped over it.
+    if (
+      repairs !== log.integrity.repairs ||
+      (log.integrity.unreadableFrom(fetchOffset)?.from ?? Infinity) < options.upTo
+    ) {
+      return await readAgain(log, fetchOffset, maxBytes, options);
     }
     // Where records were deleted meanwhile, nothing tells any more which of them belong to aborted transactions.
     const isDeleted = fetchOffset < log.logStartOffset;
@@ -107,6 +114,7 @@ async function readNext(
   // Compaction leaves segments that end before the offset that the next one begins with.
   while (segment !== undefined && segment.baseOffset < options.upTo) {
     const read = await readFromSegment(log, segment, { ...options, offset: fetchOffset, maxBytes });
+    if (read instanceof SegmentDamage) return new SegmentDamage(read.fault, segment.baseOffset);
     if (read !== null) return read;
     segment = segments.after(segment);
   }
@@ -131,6 +139,6 @@ async function readFromSegment(
     throw new DiskError("not-found", path, `read ${path}: it is being removed`);
   }
   if (bytes !== MISLED || !segment.sealed || segment.indexesBuilt) return bytes;
-  // The index may be wrong where the batches are not. It is built once: then it is the batches.
+  // The index may be corrupt. Rebuild it once; if the read fails again, the batches are corrupt.
   return await read(await log.segments.rebuildIndexes(segment, indexIntervalBytes));
 }

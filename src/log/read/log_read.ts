@@ -49,7 +49,7 @@ export interface ReadRefused {
   readonly kind:
     /** OFFSET_OUT_OF_RANGE: below the log start offset or beyond the log end offset. */
     | "offset-out-of-range"
-    /** CORRUPT_MESSAGE: there is no valid batch. */
+    /** The records are damaged, and not repaired yet. */
     | "corrupt-message"
     /** KAFKA_STORAGE_ERROR: the log is offline or closed. */
     | "storage-error";

@@ -4,7 +4,14 @@ import { DiskError } from "../../platform/disk.ts";
 import type { PartitionLog } from "../partition_log.ts";
 import { type CachedReadOptions, readCached } from "./cached_read.ts";
 import { loadRecords } from "./log_cold_read.ts";
-import { type LogRead, NO_RECORDS, OUT_OF_RANGE, type ReadOptions, STORAGE_ERROR } from "./log_read.ts";
+import {
+  CORRUPT,
+  type LogRead,
+  NO_RECORDS,
+  OUT_OF_RANGE,
+  type ReadOptions,
+  STORAGE_ERROR,
+} from "./log_read.ts";
 
 /** A reader this close to the end of a log will soon read what is appended next. */
 const NEAR_END_BYTES = 8 * 1024 * 1024;
@@ -19,7 +26,9 @@ export function readLog(
   const { tail, logEndOffset } = log;
   if (log.offline !== null) return STORAGE_ERROR;
   if (fetchOffset < log.logStartOffset || fetchOffset > logEndOffset) return OUT_OF_RANGE;
-  const upTo = Math.min(options.upTo, logEndOffset);
+  const damagedFrom = log.integrity.unreadableFrom(fetchOffset)?.from ?? Infinity;
+  if (damagedFrom <= fetchOffset) return CORRUPT;
+  const upTo = Math.min(options.upTo, logEndOffset, damagedFrom);
   if (isNearEnd(log, fetchOffset)) tail.onReader();
   if (fetchOffset >= upTo) return NO_RECORDS;
   const { minOneBatch } = options;

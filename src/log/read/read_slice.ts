@@ -8,7 +8,7 @@ const SLICE_BYTES = 256 * 1024;
 
 /** Whole batches from the one that holds `offset` on, at least one if there is one below `upTo`. Throws otherwise. */
 export async function readSlice(log: PartitionLog, offset: number, upTo: number): Promise<Uint8Array> {
-  const first = log.read(offset, SLICE_BYTES, { upTo, minOneBatch: true });
+  const first = log.read(offset, SLICE_BYTES, { upTo, minOneBatch: true, checkEpochs: log.isRepairable });
   return bytesOf(log, offset, first.kind === "cold" ? await first.load() : first);
 }
 

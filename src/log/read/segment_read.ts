@@ -31,9 +31,12 @@ export interface SegmentTruth {
 /** The file differs from the records that were written to it, or from the index. */
 export class SegmentDamage {
   readonly fault: string;
+  /** The base offset of the segment, where the reader has added it. */
+  readonly offset: number | undefined;
 
-  constructor(fault: string) {
+  constructor(fault: string, offset?: number) {
     this.fault = fault;
+    this.offset = offset;
   }
 }
 

@@ -1,5 +1,5 @@
 /**
- * Keeps what recovery cuts off a log beside it, until an operator has seen it: nearly always the piece of a batch whose
+ * Keeps what a recovery or a repair cuts out of a log beside it, until an operator has seen it: nearly always the piece of a batch whose
  * write a crash has interrupted. The files are named after the segment and the time, such as
  * `00000000000000000042.log.1700000000000.cut`, and Kafka ignores them. Those that do not fit the bounds go, the
  * oldest first.
@@ -35,21 +35,27 @@ export class CutRecords {
     return this.#failure === null ? kept : `${kept}; not kept: ${this.#failure}`;
   }
 
-  /** Keeps a copy of the end of a segment. A disk that is full or fails is no reason not to start. */
-  async keepEnd(segment: Segment, from: number): Promise<void> {
+  /** Keeps a copy of the bytes between some positions of a segment. A full or failing disk does not stop the caller. */
+  async keep(
+    segment: Segment,
+    parts: readonly { readonly from: number; readonly to: number }[],
+  ): Promise<void> {
     const path = this.#pathFor(segment);
     const { disk } = this.#context;
-    const to = Math.min(segment.sizeBytes, from + MAX_CUT_BYTES);
     try {
       const file = disk.open(path, { create: true });
       try {
-        const buffer = new Uint8Array(Math.min(COPY_BYTES, to - from));
-        for (let at = from; at < to;) {
-          const part = buffer.subarray(0, Math.min(buffer.length, to - at));
-          const length = await segment.withFile((source) => source.read(part, at));
-          if (length === 0) break;
-          file.write(part.subarray(0, length), at - from);
-          at += length;
+        const buffer = new Uint8Array(Math.min(COPY_BYTES, segment.sizeBytes));
+        let written = 0;
+        for (const { from, to } of parts) {
+          for (let at = from; at < to && written < MAX_CUT_BYTES;) {
+            const part = buffer.subarray(0, Math.min(buffer.length, to - at, MAX_CUT_BYTES - written));
+            const length = await segment.withFile((source) => source.read(part, at));
+            if (length === 0) break;
+            file.write(part.subarray(0, length), written);
+            at += length;
+            written += length;
+          }
         }
         await file.sync();
       } finally {

@@ -1,9 +1,42 @@
-/** Learns from the batches which epochs wrote the beginning of a log, where the checkpoint file does not say. */
+/** Learns from the batches of a log which epochs wrote them, where the checkpoint file does not say. */
 
 import type { Steps } from "../../core/steps.ts";
-import { LeaderEpochCache } from "../leader_epoch_cache.ts";
+import { type EpochEntry, LeaderEpochCache } from "../leader_epoch_cache.ts";
 import type { Segment } from "../segment.ts";
-import { scanBatches } from "./segment_scan.ts";
+import { scanBatches, skipDamage } from "./segment_scan.ts";
+
+/** Adds the epochs of consecutive batches. No checksum covers them, so it ignores one that both neighbours contradict. */
+export class EpochLearner {
+  readonly #epochs: LeaderEpochCache;
+  /** A change of the epoch that waits for the next batch. */
+  #change: EpochEntry | null = null;
+
+  constructor(epochs: LeaderEpochCache) {
+    this.#epochs = epochs;
+  }
+
+  /** The epoch of the last batch. */
+  get lastEpoch(): number {
+    return this.#change?.epoch ?? this.#epochs.latestEpoch;
+  }
+
+  add(epoch: number, startOffset: number): void {
+    if (epoch < 0) return;
+    const before = this.#epochs.latestEpoch;
+    const change = this.#change;
+    if (change !== null && epoch >= before && (change.epoch > epoch || change.epoch < before)) {
+      this.#change = null;
+    }
+    this.finish();
+    if (epoch !== this.#epochs.latestEpoch) this.#change = { epoch, startOffset };
+  }
+
+  /** To be called after the last batch. */
+  finish(): void {
+    if (this.#change !== null) this.#epochs.learn(this.#change.epoch, this.#change.startOffset);
+    this.#change = null;
+  }
+}
 
 /**
  * Completes `epochs` for the offsets from `logStartOffset` to the first that they know, or to `logEndOffset`: the
@@ -24,6 +57,7 @@ export function* completeEpochs(
     yield* scanBatches(segment, {
       from: segment.indexes?.offsets.positionFor(logStartOffset) ?? 0,
       endOffset: segments[index + 1]?.baseOffset,
+      onFault: skipDamage,
       onBatch: ({ baseOffset, lastOffset, partitionLeaderEpoch: epoch }) => {
         if (baseOffset >= end) return false;
         if (lastOffset >= logStartOffset) found.learn(epoch, Math.max(baseOffset, logStartOffset));

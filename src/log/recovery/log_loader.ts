@@ -1,35 +1,32 @@
 /** Opens a log: finds its segments, recovers them after an unclean stop, and puts together what describes them. */
 
-import { messageOf } from "../../core/errors.ts";
 import type { Uuid } from "../../core/ids.ts";
 import { runSteps } from "../../core/runner.ts";
 import type { Steps } from "../../core/steps.ts";
-import { readIfPresent } from "../checkpoint_file.ts";
-import { completeEpochs } from "./epoch_replay.ts";
+import { finishSwaps } from "../compaction/segment_swap.ts";
+import { DAMAGE_KINDS, LogIntegrity } from "../damage/integrity.ts";
+import { decodeHoldings, type Holdings } from "../damage/inventory.ts";
+import { type InventoryFindings, NO_FINDINGS } from "../damage/inventory_check.ts";
 import {
-  CLEANED_SUFFIX,
-  DELETED_SUFFIX,
+  INVENTORY,
   LEADER_EPOCH_CHECKPOINT,
   LOG_SUFFIX,
   OFFSET_INDEX_SUFFIX,
-  offsetName,
-  offsetOfName,
   PARTITION_METADATA,
-  TXN_INDEX_SUFFIX,
 } from "../file_names.ts";
 import { LeaderEpochCache } from "../leader_epoch_cache.ts";
 import type { LogConfig } from "../log_config.ts";
 import type { LogContext } from "../log_context.ts";
 import { createSegment, isSaved, LogSegments } from "../log_segments.ts";
-import { decodePartitionMetadata } from "../partition_metadata.ts";
 import { PartitionLog } from "../partition_log.ts";
-import { baseName, join, parentOf } from "../paths.ts";
-import { rebuildProducers, removeSnapshots, snapshotOffsets } from "./producer_replay.ts";
+import { decodePartitionMetadata } from "../partition_metadata.ts";
+import { baseName, join } from "../paths.ts";
 import { ProducerState } from "../producers/producer_state.ts";
-import { recoverSegments } from "./recovery.ts";
-import { UNREAD } from "../roll_policy.ts";
-import { Segment } from "../segment.ts";
-import { finishSwaps } from "../compaction/segment_swap.ts";
+import type { Segment } from "../segment.ts";
+import { completeEpochs } from "./epoch_replay.ts";
+import { FoundSegments } from "./found_segments.ts";
+import { rebuildProducers, removeSnapshots, snapshotOffsets } from "./producer_replay.ts";
+import { recoverSegments, type SuspectSegment } from "./recovery.ts";
 import { rebuildIndexes, resumeSegment } from "./segment_rebuild.ts";
 
 export interface OpenLogOptions {
@@ -49,6 +46,8 @@ export interface OpenLogOptions {
   readonly firstDirtyOffset?: number;
   /** Called when a log has lost more than a killed process can lose: it may lack acknowledged records. */
   readonly onLoss?: () => void;
+  /** See {@link PartitionLog.isRepairable}; false by default. */
+  readonly isRepairable?: boolean;
 }
 
 /** Opens the log in a directory, which is created when it is absent. Throws DiskError. */
@@ -58,32 +57,84 @@ export async function openLog(context: LogContext, options: OpenLogOptions): Pro
 
 /** The steps of {@link openLog}. */
 export function* loadLog(context: LogContext, options: OpenLogOptions): Steps<PartitionLog> {
-  const { directory, config } = options;
+  const { directory } = options;
   if (!context.disk.exists(directory)) {
-    return createLog(context, { directory, config, topicId: null, startOffset: options.logStartOffset });
+    return createLog(context, { ...options, topicId: null, startOffset: options.logStartOffset });
   }
   let names = namesIn(context, directory);
   if (yield* finishSwaps(context, directory, names)) names = namesIn(context, directory);
-  const found = findSegments(context, directory, names);
+  const found = new FoundSegments(context, directory, names);
   try {
-    return yield* openFound(context, { segments: found, names }, options);
+    return yield* openFound(context, found, options);
   } catch (error) {
     // Other logs can continue without this one and its open files.
-    for (const segment of found) segment.close();
+    for (const segment of found.list) segment.close();
     throw error;
   }
 }
 
-/** Puts a log together from its segments and the names of all its files. */
-function* openFound(
+/** Opens a log, and marks what it lacks by its inventory and its checkpoints. */
+function* openFound(context: LogContext, found: FoundSegments, options: OpenLogOptions): Steps<PartitionLog> {
+  const { directory, isRepairable = false, recoveryPoint } = options;
+  const isAllWritten = options.cleanShutdown || options.isAllWritten === true;
+  const epochs = found.readSmallFile(LEADER_EPOCH_CHECKPOINT, LeaderEpochCache.decode);
+  const savedEpochs = epochs?.entries.slice() ?? [];
+  const hasInventory = isRepairable && found.names.includes(INVENTORY);
+  const holdings = hasInventory ? found.readSmallFile(INVENTORY, decodeHoldings) : null;
+  if (hasInventory && holdings === null) context.disk.remove(join(directory, INVENTORY));
+  const findings = holdings === null
+    ? NO_FINDINGS
+    : found.compare(holdings, { ...options, epochs: savedEpochs, isAllWritten });
+  const { log, opened } = yield* assemble(context, found, {
+    ...{ ...options, epochs, holdings },
+    recoveryPoint: Math.max(recoveryPoint, findings.settledOffset),
+  });
+  if (isRepairable) markDamage(log, { opened, findings }, { ...options, isAllWritten });
+  else if (opened.suspects.length > 0) {
+    log.reportDamage(opened.suspects[0]!.reason);
+    log.readsPastGaps = true;
+  }
+  if (log.isShort) log.integrity.formerEpochs = savedEpochs;
+  // A log without an inventory gets one in the background, because thousands may be opened for the first time.
+  if (holdings !== null || log.isShort || log.integrity.needsRepair) yield log.saveInventory();
+  found.removeDeleted();
+  return log;
+}
+
+function markDamage(
+  log: PartitionLog,
+  { opened, findings }: { readonly opened: OpenedSegments; readonly findings: InventoryFindings },
+  options: OpenLogOptions & { readonly isAllWritten: boolean },
+): void {
+  const { integrity, logStartOffset, logEndOffset } = log;
+  if (integrity.needsRepair) log.reportDamage("its repair has not ended");
+  for (const { reason, ...range } of findings.damage) {
+    integrity.add(range);
+    log.reportDamage(reason);
+  }
+  for (const { baseOffset, reason } of opened.suspects) log.noteDamage(reason, baseOffset);
+  integrity.remove({ from: logEndOffset, to: Infinity }, ...DAMAGE_KINDS);
+  integrity.onDeleted(logStartOffset);
+  integrity.isEndProven = options.cleanShutdown && opened.intact;
+  // A power cut may take records above the recovery point; that is no damage.
+  const written = options.isAllWritten ? options.highWatermark : 0;
+  const damaged = opened.isEndDamaged ? logEndOffset + 1 : 0;
+  const { expectedEnd } = integrity;
+  integrity.expectedEnd = 0;
+  log.expectEnd(Math.max(expectedEnd, options.recoveryPoint, findings.endOffset, written, damaged));
+  if (log.isShort) options.onLoss?.();
+}
+
+/** Puts a log together from its segments and the files beside them. `epochs` is null without a readable file. */
+function* assemble(
   context: LogContext,
-  { segments: found, names }: { readonly segments: Segment[]; readonly names: readonly string[] },
-  options: OpenLogOptions,
-): Steps<PartitionLog> {
-  const { directory, config, cleanShutdown } = options;
-  const known = readSmallFile(context, directory, LEADER_EPOCH_CHECKPOINT, LeaderEpochCache.decode);
+  found: FoundSegments,
+  options: OpenLogOptions & { readonly epochs: LeaderEpochCache | null; readonly holdings: Holdings | null },
+): Steps<{ readonly log: PartitionLog; readonly opened: OpenedSegments }> {
+  const { directory, config, cleanShutdown, holdings, epochs: known } = options;
+  const { names } = found;
   const epochs = known ?? new LeaderEpochCache();
-  const opened = yield* openSegments(context, found, { ...options, epochs });
+  const opened = yield* openSegments(context, found.list, { ...options, epochs });
   let { list } = opened;
   let logEndOffset = opened.nextOffset;
   if (list.length === 0 || logEndOffset < options.logStartOffset) {
@@ -118,7 +169,7 @@ function* openFound(
     indexIntervalBytes: config.indexIntervalBytes,
   });
   const log = new PartitionLog(context, {
-    topicId: readSmallFile(context, directory, PARTITION_METADATA, decodePartitionMetadata),
+    topicId: found.readSmallFile(PARTITION_METADATA, decodePartitionMetadata),
     config,
     segments: new LogSegments(context, directory, list),
     logStartOffset,
@@ -130,12 +181,11 @@ function* openFound(
     producers,
     namesMayBeLost: !opened.isDurable,
     clean: cleanShutdown && opened.intact && isSaved,
+    isRepairable: options.isRepairable ?? false,
+    integrity: new LogIntegrity(holdings ?? undefined),
+    holdings,
   });
-  if (opened.oddity !== null) {
-    log.noteDamage(opened.oddity);
-    log.readsPastGaps = true;
-  }
-  return log;
+  return { log, opened };
 }
 
 function namesIn(context: LogContext, directory: string): string[] {
@@ -205,9 +255,10 @@ export function createLog(
     readonly config: LogConfig;
     readonly topicId: Uuid | null;
     readonly startOffset?: number;
+    readonly isRepairable?: boolean;
   },
 ): PartitionLog {
-  const { directory, config, topicId, startOffset = 0 } = options;
+  const { directory, config, topicId, startOffset = 0, isRepairable = false } = options;
   context.disk.makeDirectory(directory);
   const segment = createSegment(context, directory, startOffset);
   return new PartitionLog(context, {
@@ -223,65 +274,10 @@ export function createLog(
     producers: new ProducerState(),
     namesMayBeLost: true,
     clean: false,
+    isRepairable,
+    integrity: new LogIntegrity(),
+    holdings: null,
   });
-}
-
-/** The content of a file beside the segments; null when it is missing, or damaged, which is reported. */
-function readSmallFile<T>(
-  context: LogContext,
-  directory: string,
-  name: string,
-  decode: (bytes: Uint8Array) => T,
-): T | null {
-  const bytes = readIfPresent(context.disk, join(directory, name));
-  if (bytes === null) return null;
-  try {
-    return decode(bytes);
-  } catch (error) {
-    const message = `ignored ${name} in ${directory}: ${messageOf(error)}`;
-    context.report({ kind: "rebuilt", log: baseName(directory), message });
-    return null;
-  }
-}
-
-/** The segments in a directory, ascending. What a crash has left half done is removed. */
-function findSegments(context: LogContext, directory: string, names: readonly string[]): Segment[] {
-  const { disk } = context;
-  const segments: Segment[] = [];
-  const known = new Set(names);
-  for (const name of names) {
-    const path = join(directory, name);
-    if (name.endsWith(DELETED_SUFFIX) || name.endsWith(CLEANED_SUFFIX) || name.endsWith(".tmp")) {
-      disk.remove(path);
-      continue;
-    }
-    const baseOffset = offsetOfName(name, LOG_SUFFIX);
-    if (baseOffset === null) continue;
-    const state = { baseOffset, sizeBytes: disk.fileSize(path), createdMs: context.clock.monotonicMs() };
-    const segment = new Segment({ disk, pool: context.pool, directory }, state);
-    segment.sealed = true;
-    segment.firstTimestamp = UNREAD;
-    segment.maxTimestamp = NaN;
-    // Somebody has removed the indexes to have them built again, as Kafka does: this one may have been among them.
-    if (!known.has(offsetName(baseOffset) + OFFSET_INDEX_SUFFIX)) segment.abortedTxns = null;
-    if (known.has(offsetName(baseOffset) + TXN_INDEX_SUFFIX)) loadAbortedTxns(context, segment);
-    segments.push(segment);
-  }
-  segments.sort((a, b) => a.baseOffset - b.baseOffset);
-  const last = segments.at(-1);
-  // When the last one was begun is not written anywhere; it was not after it was last written.
-  if (last !== undefined) {
-    last.createdMs -= Math.max(0, context.clock.wallMs() - disk.modifiedMs(last.path(LOG_SUFFIX)));
-  }
-  return segments;
-}
-
-function loadAbortedTxns(context: LogContext, segment: Segment): void {
-  segment.loadAbortedTxns();
-  if (segment.abortedTxns !== null) return;
-  const path = segment.path(TXN_INDEX_SUFFIX);
-  const message = `builds ${path} anew: it is damaged or empty`;
-  context.report({ kind: "rebuilt", log: baseName(parentOf(path)), message });
 }
 
 interface OpenedSegments {
@@ -291,8 +287,10 @@ interface OpenedSegments {
   readonly intact: boolean;
   /** False when the last segment is only written. */
   readonly isDurable: boolean;
-  /** An oddity that a recovery has found and kept; null for none. */
-  readonly oddity: string | null;
+  /** The segments in which a recovery has found damage and kept it. */
+  readonly suspects: readonly SuspectSegment[];
+  /** Whether a whole batch was cut off the end although no crash explains its wrong checksum. */
+  readonly isEndDamaged: boolean;
 }
 
 function* openSegments(
@@ -305,17 +303,29 @@ function* openSegments(
   if (active !== undefined && cleanShutdown) {
     active.sealed = false;
     const nextOffset = yield* resumeCleanly(active, config);
-    if (nextOffset !== null) return { list: found, nextOffset, intact: true, isDurable: true, oddity: null };
+    // Only its checksum can show that the header of the last batch is wrong.
+    const isDoubtful = options.isRepairable === true && recoveryPoint > active.baseOffset &&
+      nextOffset !== recoveryPoint;
+    if (nextOffset !== null && !isDoubtful) {
+      return { list: found, nextOffset, intact: true, isDurable: true, suspects: [], isEndDamaged: false };
+    }
     const message = `${active.path(LOG_SUFFIX)} or ${OFFSET_INDEX_SUFFIX} is not as a clean stop leaves it`;
     context.report({ kind: "rebuilt", log: baseName(directory), message });
   }
   // Damage that a clean stop does not explain is looked for in the segment that shows it.
   const from = cleanShutdown ? Math.min(recoveryPoint, active?.baseOffset ?? 0) : recoveryPoint;
   const isAllWritten = !cleanShutdown && options.isAllWritten === true;
-  const recovery = { context, config, directory, recoveryPoint: from, epochs, isAllWritten };
+  const damageBelow = options.isRepairable !== true
+    ? 0
+    : cleanShutdown || isAllWritten
+    ? Infinity
+    : recoveryPoint;
+  const recovery = { context, config, directory, recoveryPoint: from, epochs, isAllWritten, damageBelow };
   const recovered = yield* recoverSegments(found, recovery);
-  const { oddity } = recovered;
-  if (oddity !== null || recovered.cutBytes > 0 && (cleanShutdown || !recovered.isTorn)) options.onLoss?.();
+  const { suspects, isEndDamaged } = recovered;
+  if (suspects.length > 0 || recovered.cutBytes > 0 && (cleanShutdown || !recovered.isTorn)) {
+    options.onLoss?.();
+  }
   const last = recovered.segments.at(-1);
   if (last !== undefined) {
     last.sealed = false;
@@ -326,7 +336,8 @@ function* openSegments(
     nextOffset: recovered.nextOffset ?? 0,
     intact: false,
     isDurable: recovered.isDurable,
-    oddity,
+    suspects,
+    isEndDamaged,
   };
 }
 

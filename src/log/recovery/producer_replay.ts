@@ -12,7 +12,7 @@ import { baseName } from "../paths.ts";
 import type { ProducerState } from "../producers/producer_state.ts";
 import type { Segment } from "../segment.ts";
 import { TxnIndex } from "../txn_index.ts";
-import { scanBatches } from "./segment_scan.ts";
+import { scanBatches, skipDamage } from "./segment_scan.ts";
 
 /** The offsets of the snapshots among the names of a log's files, ascending. */
 export function snapshotOffsets(names: readonly string[]): number[] {
@@ -101,6 +101,7 @@ function* replayProducers(
       from: segment.indexes?.offsets.positionFor(from) ?? 0,
       endOffset: end,
       headersOnly: true,
+      onFault: skipDamage,
       onBatch: (batch) => {
         if (batch.baseOffset >= to) return false;
         if (batch.lastOffset >= from && batch.producerId >= 0) {

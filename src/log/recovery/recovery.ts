@@ -6,6 +6,8 @@
  *
  * Where only the process was killed, the operating system has all that it had written: then the headers are read, to
  * build the indexes and to find a last batch that is not whole, and nobody waits for checksums and the disk.
+ *
+ * A fault that no crash explains is damage. The batches behind it stay, and its segment is left to a repair.
  */
 
 import { assert } from "../../core/assert.ts";
@@ -20,6 +22,7 @@ import type { LogContext } from "../log_context.ts";
 import { baseName } from "../paths.ts";
 import { MAX_RELATIVE_OFFSET } from "../offset_index.ts";
 import { CutRecords } from "./cut_records.ts";
+import { EpochLearner } from "./epoch_replay.ts";
 import type { Segment } from "../segment.ts";
 import { TxnIndex } from "../txn_index.ts";
 import { resumeSegment } from "./segment_rebuild.ts";
@@ -41,6 +44,14 @@ export interface RecoveryOptions {
   readonly epochs: LeaderEpochCache;
   /** Whether everything is there that was written, synced or not; only the last write may have been cut short. */
   readonly isAllWritten: boolean;
+  /** No crash explains a fault below this offset. 0 for a log that is never repaired. */
+  readonly damageBelow: number;
+}
+
+/** A segment that needs a repair. */
+export interface SuspectSegment {
+  readonly baseOffset: number;
+  readonly reason: string;
 }
 
 export interface RecoveredSegments {
@@ -55,8 +66,10 @@ export interface RecoveredSegments {
   readonly isDurable: boolean;
   /** Only the last batch was cut, which was not whole: a process that is killed while it writes leaves one. */
   readonly isTorn: boolean;
-  /** The first batch that was kept although its offset or leader epoch does not fit; null for none. */
-  readonly oddity: string | null;
+  /** Segments that were kept with damaged bytes, or with a batch whose offset or leader epoch does not fit. */
+  readonly suspects: readonly SuspectSegment[];
+  /** Whether a whole batch with a wrong checksum was cut off the end. */
+  readonly isEndDamaged: boolean;
 }
 
 /** The result of one segment's scan. */
@@ -70,6 +83,8 @@ interface RecoveredSegment {
   /** Why the batch at {@link end} is not sound; null when all are. */
   readonly fault: ScanFault | null;
   readonly oddity: string | null;
+  /** Where the last batch begins that is in place. */
+  readonly lastAt: number;
 }
 
 /** Verifies and cuts the segments from the recovery point on, and rebuilds their indexes. Throws DiskError. */
@@ -85,7 +100,7 @@ export function* recoverSegments(
   let scannedBytes = 0;
   let cutBytes = 0;
   let reason: string | null = null;
-  let oddity: string | null = null;
+  const suspects: SuspectSegment[] = [];
   const cut = new CutRecords(context, directory);
   epochs.truncateFromEnd(recoveryPoint);
   for (const [index, segment] of segments.entries()) {
@@ -96,14 +111,18 @@ export function* recoverSegments(
       nextOffset = next.baseOffset;
       continue;
     }
-    const found = yield* recoverSegment(segment, { ...options, endOffset: next?.baseOffset ?? Infinity });
+    let found = yield* recoverSegment(segment, { ...options, endOffset: next?.baseOffset ?? Infinity });
     scannedBytes += segment.sizeBytes;
-    reason = found.fault ?? lostBetween(found, segments.slice(index + 1), options);
-    oddity ??= found.oddity;
+    const isComplete = next !== undefined && next.baseOffset <= options.damageBelow;
+    if (isComplete) found = { ...found, end: segment.sizeBytes, oddity: found.oddity ?? found.fault };
+    reason = isComplete ? null : found.fault ?? lostBetween(found, segments.slice(index + 1), options);
+    if (found.oddity !== null) suspects.push({ baseOffset: segment.baseOffset, reason: found.oddity });
     cutBytes += segment.sizeBytes - found.end;
     nextOffset = found.nextOffset;
     if (reason !== null) {
-      if (found.end < segment.sizeBytes) yield cut.keepEnd(segment, found.end);
+      if (found.end < segment.sizeBytes) {
+        yield cut.keep(segment, [{ from: found.end, to: segment.sizeBytes }]);
+      }
       cutBytes += yield* removeFollowing(segments.slice(index + 1), cut, options);
     }
     const isSealed = next !== undefined && reason === null;
@@ -126,7 +145,18 @@ export function* recoverSegments(
     message: summary,
   });
   const isTorn = reason === "truncated" && segmentsRemoved === 0;
-  return { segments: kept, nextOffset, scannedBytes, cutBytes, segmentsRemoved, isDurable, isTorn, oddity };
+  const isEndDamaged = reason === "crc mismatch" && nextOffset! < options.damageBelow;
+  return {
+    segments: kept,
+    nextOffset,
+    scannedBytes,
+    cutBytes,
+    segmentsRemoved,
+    isDurable,
+    isTorn,
+    suspects,
+    isEndDamaged,
+  };
 }
 
 /**
@@ -166,15 +196,36 @@ function lostBetween(
   return `offsets ${found.nextOffset} to ${found.nextOffset + lostCount - 1} are missing`;
 }
 
+type SegmentRecovery = RecoveryOptions & { readonly endOffset: number };
+
+/** Where everything was written the headers are enough, unless one of them looks wrong. */
+function* recoverSegment(segment: Segment, options: SegmentRecovery): Steps<RecoveredSegment> {
+  if (options.isAllWritten) {
+    const { epochs } = options;
+    const known = epochs.entries.slice();
+    const found = yield* scanAndIndex(segment, { ...options, checkCrc: false });
+    if (options.damageBelow === 0) return found;
+    // The end of the log rests on the header of the last batch.
+    const last = yield* scanBatches(segment, { from: found.lastAt, checkCrc: true, onBatch() {} });
+    if (found.fault === null && found.oddity === null && found.isDense && last.fault === null) return found;
+    epochs.clear();
+    for (const { epoch, startOffset } of known) epochs.assign(epoch, startOffset);
+  }
+  return yield* scanAndIndex(segment, { ...options, checkCrc: true });
+}
+
 /**
  * Verifies the batches of one segment, which ends before `endOffset`, and builds its indexes and the epochs from them.
  * No checksum covers offsets and epochs: whatever they are, a batch with a right checksum stays.
  */
-function* recoverSegment(
+function* scanAndIndex(
   segment: Segment,
-  options: RecoveryOptions & { readonly endOffset: number },
+  options: SegmentRecovery & { readonly checkCrc: boolean },
 ): Steps<RecoveredSegment> {
-  const { epochs, config, recoveryPoint, endOffset } = options;
+  const { config, recoveryPoint, endOffset, checkCrc } = options;
+  const epochs = new EpochLearner(options.epochs);
+  let lastAt = 0;
+  let skipped: ScanFault | null = null;
   segment.resetIndexes();
   let unflushedFrom = 0;
   let nextOffset = segment.baseOffset;
@@ -188,27 +239,34 @@ function* recoverSegment(
   };
   const { end, fault } = yield* scanBatches(segment, {
     endOffset,
-    checkCrc: !options.isAllWritten,
-    headersOnly: options.isAllWritten,
+    checkCrc,
+    headersOnly: !checkCrc,
+    mayBeTorn: endOffset === Infinity,
+    onFault: (fault) => {
+      skipped = fault;
+      return checkCrc && nextOffset < options.damageBelow;
+    },
     onBatch: (batch, position) => {
       const { baseOffset, lastOffset, partitionLeaderEpoch: epoch } = batch;
       const firstOffset = firstOffsetOf(batch, nextOffset);
       noteGap(firstOffset);
+      if (skipped !== null) oddity ??= `${skipped} behind offset ${nextOffset}`;
       if (lastOffset < recoveryPoint) unflushedFrom = position + batch.sizeBytes;
       else {
-        if (epoch >= 0 && epoch < epochs.latestEpoch) {
-          oddity ??= `leader epoch ${epoch} follows ${epochs.latestEpoch} at offset ${baseOffset}`;
+        if (epoch >= 0 && epoch < epochs.lastEpoch) {
+          oddity ??= `leader epoch ${epoch} follows ${epochs.lastEpoch} at offset ${baseOffset}`;
         }
-        epochs.learn(epoch, baseOffset);
+        epochs.add(epoch, baseOffset);
       }
       if (batch.isControl && batch.producerId >= 0) hasMarkers = true;
       // Whose transaction was aborted is known from these alone, and they are small.
-      if (batch.isControl && options.isAllWritten && verifyBatch(batch.bytes, batch.at) === "crc mismatch") {
+      if (batch.isControl && !checkCrc && verifyBatch(batch.bytes, batch.at) === "crc mismatch") {
         oddity ??= `the control batch at offset ${baseOffset} is not what was written`;
       }
       segment.indexBatch(batch, position, config.indexIntervalBytes);
       if (firstOffset > nextOffset || batch.recordsCount <= batch.lastOffsetDelta) isDense = false;
       nextOffset = batch.nextOffset;
+      lastAt = position;
     },
     onMisplaced: (batch, position) => {
       const isTorn = !options.isAllWritten && hasTornOffset(batch, position, nextOffset);
@@ -219,10 +277,11 @@ function* recoverSegment(
       return !isTorn;
     },
   });
+  epochs.finish();
   noteGap(fault === null ? endOffset : Infinity);
   // The producer state knows where the transactions began that these markers end.
   segment.abortedTxns = hasMarkers ? null : new TxnIndex();
-  return { nextOffset, end, unflushedFrom, isDense, fault, oddity };
+  return { nextOffset, end, unflushedFrom, isDense, fault, oddity, lastAt };
 }
 
 /**

@@ -2,7 +2,7 @@
 
 import type { Steps } from "../../core/steps.ts";
 import type { Segment } from "../segment.ts";
-import { scanBatches, type ScanResult } from "./segment_scan.ts";
+import { scanBatches, type ScanResult, skipDamage } from "./segment_scan.ts";
 
 /**
  * Reads all batches of a segment without checking their checksums, and builds its indexes. Throws DiskError. The
@@ -16,6 +16,7 @@ export function* rebuildIndexes(
   segment.resetIndexes();
   const result = yield* scanBatches(segment, {
     endOffset,
+    onFault: skipDamage,
     onBatch: (batch, position) => segment.indexBatch(batch, position, indexIntervalBytes),
   });
   segment.closeTimeIndex();

@@ -17,6 +17,7 @@ import {
 } from "../../records/batch.ts";
 import { firstOffsetOf, isMisplaced } from "../batch_order.ts";
 import { MAX_RELATIVE_OFFSET } from "../offset_index.ts";
+import { findNextBatch } from "./batch_search.ts";
 import type { Segment } from "../segment.ts";
 
 /** How much of a file is held at a time. A batch that is larger is checked piece by piece. */
@@ -41,6 +42,10 @@ export interface ScanOptions {
   readonly onBatch: (batch: BatchView, position: number, wholeBatch: boolean) => boolean | void;
   /** The offsets that may come. Batches that are out of place among them are stepped over; none is by default. */
   readonly order?: ScanOrder;
+  /** Called for damaged bytes; true continues with the next sound batch, if there is one. By default the scan ends. */
+  readonly onFault?: ((fault: ScanFault) => boolean) | undefined;
+  /** The file may end with a write that a crash has interrupted. False by default. */
+  readonly mayBeTorn?: boolean;
   /** Called for every batch that is stepped over; false ends the scan before it. The view holds its header. */
   readonly onMisplaced?: ((batch: BatchView, position: number) => boolean | void) | undefined;
 }
@@ -75,6 +80,8 @@ class Scan {
   #isShort = false;
   /** Where the last batch ends that is in place. */
   #nextOffset: number | null;
+  /** Where the last batch begins whose length no checksum has confirmed; null for none. */
+  #unverifiedAt: number | null = null;
 
   constructor(file: Pick<DiskFile, "read">, options: ScanOptions) {
     this.#file = file;
@@ -88,8 +95,37 @@ class Scan {
   }
 
   *run(): Steps<ScanResult> {
-    const { to, onBatch } = this.#options;
-    let position = this.#options.from;
+    for (let position = this.#options.from;;) {
+      const result = yield* this.#scanFrom(position);
+      const { end, fault } = result;
+      if (fault === null || fault === "torn offset" || this.#options.onFault?.(fault) !== true) return result;
+      const next = yield* this.#findBehind(end, fault);
+      if (next === null) return result;
+      position = this.#windowAt = next;
+      this.#windowLength = 0;
+      this.#unverifiedAt = null;
+    }
+  }
+
+  #findBehind(damagedAt: number, fault: ScanFault): Steps<number | null> {
+    const { to, order, mayBeTorn = false } = this.#options;
+    const file = this.#file;
+    return findNextBatch(file, {
+      damagedAt,
+      from: (this.#unverifiedAt ?? damagedAt) + 1,
+      to,
+      fits: ({ baseOffset, lastOffset }) =>
+        baseOffset >= (this.#nextOffset ?? 0) && lastOffset < (order?.endOffset ?? Infinity),
+      mustContinue: mayBeTorn && fault === "truncated",
+      *isSound(from) {
+        return (yield* scanSegment(file, { from, to, checkCrc: true, onBatch: () => false })).fault === null;
+      },
+    });
+  }
+
+  *#scanFrom(from: number): Steps<ScanResult> {
+    const { to, onBatch, checkCrc } = this.#options;
+    let position = from;
     while (position < to) {
       const buffered = this.#windowAt + this.#windowLength - position;
       const remaining = to - position;
@@ -124,6 +160,7 @@ class Scan {
       } else if (onBatch(this.#view, position, inWindow && !isSkipped) === false) {
         return { end: position, fault: null };
       }
+      if (checkCrc !== true) this.#unverifiedAt = position;
       position += size;
       yield;
     }
@@ -199,6 +236,11 @@ class Scan {
     this.#windowLength = BATCH_HEADER_BYTES;
     return crc === this.#crcAt(0) ? null : "crc mismatch";
   }
+}
+
+/** The `onFault` of a scan that wants all sound batches, and leaves the damage to a repair. */
+export function skipDamage(): boolean {
+  return true;
 }
 
 /** Scans a range of a segment file. Throws DiskError when it cannot be read. */

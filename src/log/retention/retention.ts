@@ -89,6 +89,8 @@ function* endOfOld(log: PartitionLog, limitMs: number): Steps<number> {
   let end = 0;
   for (const segment of [...log.segments.list]) {
     if (!mayGo(log, segment)) break;
+    // The age of missing records is unknown: they go with later ones that are too old.
+    if ((log.integrity.unreadableFrom(segment.baseOffset)?.from ?? Infinity) < log.endOf(segment)) continue;
     if ((yield* waitFor((isTiered(log) ? writtenMs : newestMs)(log, segment))) >= limitMs) break;
     end = log.endOf(segment);
     yield;

@@ -1,8 +1,13 @@
 /** The health checks of a node, run on request. */
 
+import { missingRecords } from "../../broker/repair/damaged_replicas.ts";
 import type { HealthCheck, HealthSource } from "../../http/health/source.ts";
+import { rangeText } from "../../log/damage/integrity.ts";
 import type { Clock } from "../../platform/platform.ts";
 import type { ShownBroker, ShownNode } from "./parts.ts";
+
+/** How many damaged ranges a check names; `sluice doctor` has all. */
+const MAX_NAMED = 20;
 
 export class NodeHealth implements HealthSource {
   readonly #node: ShownNode;
@@ -20,7 +25,9 @@ export class NodeHealth implements HealthSource {
     return [
       this.#running(),
       this.#metadata(),
-      ...(serving === null ? [] : [this.#registration(serving), ...storage(serving), logs(serving)]),
+      ...(serving === null
+        ? []
+        : [this.#registration(serving), ...storage(serving), logs(serving), records(serving)]),
       this.#quorum(),
     ];
   }
@@ -111,6 +118,20 @@ function logs({ broker }: ShownBroker): HealthCheck {
     ? "Every log is in use."
     : `${unchecked} logs are still being checked after an unclean stop.`;
   return { ...check("logs", unchecked === 0, detail), isNeededForReady: broker.image.brokers.size > 1 };
+}
+
+/** The node serves what it has, so damage does not make it unready. */
+function records({ broker }: ShownBroker): HealthCheck {
+  const ranges = [...broker.partitions()].flatMap(({ log }) =>
+    missingRecords(log).map((range) =>
+      `${log.name} ${range.isLost ? "has lost" : "lacks"} ${rangeText(range)}`
+    )
+  );
+  const more = ranges.length > MAX_NAMED ? `; and ${ranges.length - MAX_NAMED} more` : "";
+  const detail = ranges.length === 0
+    ? "No damage is known."
+    : `${ranges.slice(0, MAX_NAMED).join("; ")}${more}.`;
+  return { ...check("records", ranges.length === 0, detail), isNeededForReady: false };
 }
 
 function check(name: string, isUp: boolean, detail: string): HealthCheck {

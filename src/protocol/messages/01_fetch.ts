@@ -66,6 +66,8 @@ export const fetchRequest = message("FetchRequest", {
     rackId: string("11+", { default: "" }),
     /** Our own: a node that follows the metadata also requests the keys of gossip. */
     wantsGossipKeys: bool("12+", { default: false, tag: OWN_TAGS }),
+    /** Our own: a damaged replica requests batches of one partition from any replica, up to the log end offset. */
+    isRepair: bool("12+", { default: false, tag: OWN_TAGS + 1 }),
   },
 });
 
@@ -113,6 +115,15 @@ export const fetchResponse = message("FetchResponse", {
     }, { optional: true, tag: 0 }),
     /** Our own: the first key signs; all are accepted. */
     gossipKeys: arrayOf(bytes, "12+", { optional: true, tag: OWN_TAGS }),
+    /** Our own, for a repair: the log end offset of the replica; -1 in other responses. */
+    logEndOffset: int64("12+", { default: -1, tag: OWN_TAGS + 1 }),
+    /** The end of the missing records at the fetch offset; -1 when they are not missing. */
+    missingTo: int64("12+", { default: -1, tag: OWN_TAGS + 2 }),
+    /** The leader epochs of its log. */
+    epochs: array("12+", {
+      epoch: int32("12+"),
+      startOffset: int64("12+"),
+    }, { nullable: "12+", default: null, tag: OWN_TAGS + 3 }),
   },
 });
 

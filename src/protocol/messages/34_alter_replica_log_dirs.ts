@@ -11,6 +11,7 @@ import {
   int16,
   int32,
   message,
+  OWN_TAGS,
   string,
 } from "../schema.ts";
 
@@ -25,6 +26,11 @@ export const alterReplicaLogDirsRequest = message("AlterReplicaLogDirsRequest", 
         partitions: arrayOf(int32, "0+"),
       }),
     }),
+    /** Our own: an operator accepts the loss of the records that these replicas lack. */
+    acceptedLosses: array("2+", {
+      name: string("2+"),
+      partitions: arrayOf(int32, "2+"),
+    }, { optional: true, tag: OWN_TAGS }),
   },
 });
 

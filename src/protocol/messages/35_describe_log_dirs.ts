@@ -64,6 +64,12 @@ export const describeLogDirsResponse = message("DescribeLogDirsResponse", {
           remoteCopyLag: int64("2+", { tag: OWN_TAGS + 7, default: -1 }),
           /** Why remote storage fails; empty when it does not. */
           remoteFailure: string("2+", { default: "", tag: OWN_TAGS + 8 }),
+          /** The offsets that the replica lacks: they wait for a repair, or no copy exists. */
+          damage: array("2+", {
+            startOffset: int64("2+"),
+            endOffset: int64("2+"),
+            isLost: bool("2+"),
+          }, { optional: true, tag: OWN_TAGS + 9 }),
         }),
       }),
       totalBytes: int64("4+", { default: -1 }),

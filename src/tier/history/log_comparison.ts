@@ -85,6 +85,8 @@ export async function hasSameBatch(
   segment: SegmentEntry,
   { offset, crc }: { readonly offset: number; readonly crc?: number | undefined },
 ): Promise<boolean | null> {
+  // The repair of the log waits for this comparison.
+  if ((log.integrity.unreadableFrom(offset)?.from ?? Infinity) <= offset) return null;
   const localCrc = crcAt(await readLocal(log, offset), offset);
   if (localCrc === null) return null;
   if (crc !== undefined) return localCrc === crc;

@@ -38,6 +38,7 @@ export function partitionOf(
     isAtMinIsr: false,
     isReassigning: false,
     isOffline: false,
+    damage: [],
     replicas: 1,
     inSync: 1,
     leaderEpoch: 0,

@@ -252,9 +252,8 @@ Deno.test("a recovery says that a leader epoch goes back, and cuts nothing", asy
   disk.open(log.active.path(".log")).write(new Uint8Array([1]), sizeBytes / 4 + 12);
   let losses = 0;
   const again = await openTinyLog(disk.afterKill(), { onLoss: () => losses++ });
-  // What wrote the offsets before cannot be told by epochs any more.
-  assert.deepEqual([again.log.logEndOffset, again.log.epochs.entries], [4, [{ epoch: 3, startOffset: 2 }]]);
-  // Where there are other replicas, one of them takes the place of this one.
+  // Both neighbours contradict that epoch.
+  assert.deepEqual([again.log.logEndOffset, again.log.epochs.entries], [4, [{ epoch: 3, startOffset: 0 }]]);
   assert.deepEqual([again.log.damage, losses], ["leader epoch 3 follows 16777219 at offset 2", 1]);
 });
 

@@ -1,0 +1,86 @@
+/**
+ * Finds copies of missing batches on the other replicas, and decides when there is none. Only the leader decides that,
+ * after every replica has answered and the store was consulted; followers copy its decision.
+ */
+
+import type { OffsetRange } from "../../log/damage/integrity.ts";
+import { isPlaceholder } from "../../log/damage/placeholder.ts";
+import type { Copy } from "../../log/damage/segment_repair.ts";
+import { BatchCursor, type BatchView } from "../../records/batch.ts";
+import type { Partition } from "../partition.ts";
+import { commonEnd, historyOf, type OtherReplicas, type ReplicaAnswer } from "./other_replicas.ts";
+import { REPAIR_BYTES } from "./repair_reads.ts";
+
+/** What one replica has at the first offsets of a range, up to `to`. */
+type Holding =
+  | { readonly kind: "batches"; readonly to: number; readonly batches: Uint8Array }
+  /** Its log has no batch there, and it knows of no damage. */
+  | { readonly kind: "gap"; readonly to: number }
+  | { readonly kind: "placeholder"; readonly to: number }
+  /** It is damaged too, has another history, or its log does not reach there. */
+  | { readonly kind: "nothing"; readonly to: number };
+
+/** The best that the replicas have for the first offsets of a range. */
+export async function findCopy(
+  others: Pick<OtherReplicas, "of" | "ask">,
+  partition: Partition,
+  range: OffsetRange,
+): Promise<Copy> {
+  let { to } = range;
+  let isEveryoneHeard = true;
+  let ofLeader: Holding["kind"] = "nothing";
+  for (const id of others.of(partition)) {
+    const answer = await others.ask(partition, id, { offset: range.from, maxBytes: REPAIR_BYTES });
+    if (answer === null) {
+      isEveryoneHeard = false;
+      continue;
+    }
+    const held = holdingOf(partition, answer, range);
+    if (held.kind === "batches") return { ...held, kind: "found", origin: `broker ${id}` };
+    if (held.kind === "gap" && partition.log.config.cleanupCompact) return noRecords(held.to, id);
+    if (id === partition.state.leader) ofLeader = held.kind;
+    to = Math.min(to, held.to);
+  }
+  if (ofLeader === "gap") return noRecords(to, partition.state.leader);
+  if (ofLeader === "placeholder") return { kind: "lost", to };
+  const { log, tier, isLeader } = partition;
+  if (!isLeader || log.config.tier !== null && range.from < log.copiedTo) return { kind: "unknown", to };
+  const isStoreHeard = log.config.tier === null || tier?.isReconciled === true;
+  return { kind: isEveryoneHeard && isStoreHeard || log.integrity.isLossAccepted ? "lost" : "unknown", to };
+}
+
+function noRecords(to: number, id: number): Copy {
+  return { kind: "found", to, batches: new Uint8Array(0), origin: `broker ${id}` };
+}
+
+function holdingOf(partition: Partition, answer: ReplicaAnswer, { from, to }: OffsetRange): Holding {
+  const { log } = partition;
+  const upTo = (offset: number) => offset > from ? Math.min(offset, to) : to;
+  if (from < answer.logStartOffset) return { kind: "nothing", to: upTo(answer.logStartOffset) };
+  const cursor = new BatchCursor(answer.batches);
+  if (!cursor.next()) return { kind: "nothing", to: upTo(answer.missingTo) };
+  const sameUpTo = commonEnd(historyOf(partition), answer);
+  const isOurs = ({ lastOffset, partitionLeaderEpoch }: BatchView) => {
+    const epoch = log.epochs.epochAt(lastOffset);
+    return lastOffset < sameUpTo ||
+      (epoch < 0 ? lastOffset < answer.highWatermark : epoch === partitionLeaderEpoch);
+  };
+  if (cursor.baseOffset > from && !cursor.isWrapper) {
+    const end = Math.min(cursor.baseOffset, to);
+    return { kind: end <= sameUpTo || isOurs(cursor) ? "gap" : "nothing", to: end };
+  }
+  if (isPlaceholder(cursor)) return { kind: "placeholder", to: upTo(cursor.nextOffset) };
+  // The log start offset may lie inside a batch.
+  let end = from === log.logStartOffset ? Math.min(from, cursor.baseOffset) : from;
+  let bytes = 0;
+  do {
+    const follows = cursor.baseOffset === end ||
+      cursor.baseOffset > end && (log.config.cleanupCompact || cursor.isWrapper);
+    if (!follows || cursor.nextOffset > to || isPlaceholder(cursor) || !isOurs(cursor)) break;
+    end = cursor.nextOffset;
+    bytes = cursor.nextAt;
+  } while (cursor.next());
+  return end > from
+    ? { kind: "batches", to: end, batches: answer.batches.subarray(0, bytes) }
+    : { kind: "nothing", to };
+}

@@ -1,0 +1,207 @@
+/**
+ * Looks after replicas that are damaged, short or offline, until they are whole. Such a replica is reported to the
+ * controller as lost (AssignReplicasToDirs with `DirectoryId.LOST`, KIP-858), which takes it out of the ISR and lets
+ * another one lead. The last replica in sync stays, and serves what it has. Either is repaired from all the others.
+ * Kafka leaves this to the operator.
+ */
+
+import type { NodeId } from "../../core/ids.ts";
+import { LimitedRuns } from "../../core/limited_runs.ts";
+import type { Logger } from "../../core/logger.ts";
+import { isUnreadable, type OffsetRange } from "../../log/damage/integrity.ts";
+import { repairSegments } from "../../log/damage/segment_repair.ts";
+import type { LogManager } from "../../log/log_manager.ts";
+import type { PartitionLog } from "../../log/partition_log.ts";
+import { isAboutRemoved } from "../../log/segment.ts";
+import { directoryOf, LOST_DIRECTORY } from "../../metadata/directories.ts";
+import { DiskError } from "../../platform/disk.ts";
+import type { Platform } from "../../platform/platform.ts";
+import type { Partition } from "../partition.ts";
+import { findCopy } from "./copy_source.ts";
+import { checkEnd } from "./end_check.ts";
+import type { OtherReplicas } from "./other_replicas.ts";
+
+export interface DamagedReplicasParts extends Pick<Platform, "clock" | "timers"> {
+  readonly logger: Logger;
+  readonly logs: Pick<LogManager, "mayReopen" | "reopen">;
+  readonly others: Pick<OtherReplicas, "of" | "ask">;
+  /** Whether a broker can be reached, as far as is known. */
+  readonly isAlive: (id: NodeId) => boolean;
+  /** The answers of {@link DamagedReplicas.isLost} and {@link DamagedReplicas.mayFollow} may have changed. */
+  readonly onChanged: (partition: Partition) => void;
+}
+
+/** Offsets that a replica lacks. */
+export interface MissingRecords extends OffsetRange {
+  /** True when no copy exists; false while a repair may still find one. */
+  readonly isLost: boolean;
+}
+
+/** The pause after an attempt that has not ended the trouble; it doubles each time. */
+const FIRST_PAUSE_MS = 20;
+const MAX_PAUSE_MS = 2_000;
+/** The interval of attempts to open an offline log. */
+const REOPEN_MS = 2_000;
+/** How long the directory of an open log may be away before the log begins anew. */
+const ABSENT_MS = 60_000;
+/** A repair reads and writes whole segments; a check of the end costs one small request as a rule. */
+const REPAIRS_AT_ONCE = 2;
+const END_CHECKS_AT_ONCE = 64;
+
+/** The work for one replica. */
+interface Care {
+  /** Ends the pause between two attempts. */
+  wake: () => void;
+  /** When its log was first seen offline, and last opened in vain; monotonic milliseconds. */
+  offlineSinceMs: number | null;
+  triedMs: number;
+  /** The last logged failure. */
+  failure: string | null;
+}
+
+export class DamagedReplicas {
+  readonly #parts: DamagedReplicasParts;
+  readonly #cares = new Map<Partition, Care>();
+  readonly #repairs = new LimitedRuns(REPAIRS_AT_ONCE);
+  readonly #endChecks = new LimitedRuns(END_CHECKS_AT_ONCE);
+
+  constructor(parts: DamagedReplicasParts) {
+    this.#parts = parts;
+  }
+
+  /** Whether the controller should take a replica for lost. */
+  isLost(partition: Partition): boolean {
+    if (!this.#cares.has(partition)) return false;
+    const { state, localId, log } = partition;
+    const isHeld = state.isr.some((id) => id !== localId && this.#parts.isAlive(id));
+    // A short log only has to leave the ISR: it cannot join again before it has caught up.
+    if (!log.integrity.needsRepair && !this.#parts.logs.mayReopen(log)) {
+      return log.isShort && isHeld && state.isr.includes(localId);
+    }
+    return isHeld || directoryOf(state, localId) === LOST_DIRECTORY;
+  }
+
+  /** Whether a follower may fetch: a damaged one must not catch up and join the ISR before it counts as lost. */
+  mayFollow({ log, state, localId, isPaused }: Partition): boolean {
+    if (isPaused) return false;
+    return !log.integrity.needsRepair || state.isr.includes(localId) ||
+      directoryOf(state, localId) === LOST_DIRECTORY;
+  }
+
+  /** A partition has another role, or its log is damaged or offline. Does nothing for one that is whole. */
+  look(partition: Partition): void {
+    if (this.#cares.has(partition) || !this.#needsCare(partition)) return;
+    const care: Care = { wake() {}, offlineSinceMs: null, triedMs: -Infinity, failure: null };
+    this.#cares.set(partition, care);
+    void this.#run(partition, care);
+  }
+
+  /** Ends all pauses: a broker with a copy may have come, or this one stops. */
+  wake(): void {
+    for (const care of this.#cares.values()) care.wake();
+  }
+
+  /** An operator accepts the loss of the records that a replica lacks. Throws DiskError. */
+  async acceptLoss(partition: Partition): Promise<void> {
+    const missing = missingRecords(partition.log);
+    if (missing.length === 0) return;
+    const offsets = missing.map(({ from, to }) => `${from}-${to - 1}`).join(",");
+    this.#parts.logger.warn("an operator has accepted the loss of records", {
+      log: partition.log.name,
+      offsets,
+    });
+    partition.log.integrity.acceptLoss();
+    this.#cares.get(partition)?.wake();
+    await partition.log.saveInventory();
+  }
+
+  #needsCare({ closed, log, awaitsEndCheck }: Partition): boolean {
+    if (closed) return false;
+    // A disk that has failed altogether is for others to report.
+    if (log.offline !== null) return this.#parts.logs.mayReopen(log);
+    return awaitsEndCheck || log.integrity.needsRepair || log.integrity.expectedEnd > 0;
+  }
+
+  async #run(partition: Partition, care: Care): Promise<void> {
+    const { timers, onChanged } = this.#parts;
+    // The caller is in the middle of a read, an append or a change of the metadata.
+    await timers.yield();
+    for (
+      let pauseMs = FIRST_PAUSE_MS;
+      this.#needsCare(partition);
+      pauseMs = Math.min(2 * pauseMs, MAX_PAUSE_MS)
+    ) {
+      onChanged(partition);
+      await this.#attempt(partition, care);
+      if (!this.#needsCare(partition)) break;
+      await new Promise<void>((resolve) => {
+        const timer = timers.after(pauseMs, resolve);
+        care.wake = () => (timer.cancel(), resolve());
+      });
+    }
+    this.#cares.delete(partition);
+    partition.log.integrity.isLossAccepted = false;
+    if (!partition.closed) onChanged(partition);
+  }
+
+  async #attempt(partition: Partition, care: Care): Promise<void> {
+    const { others, logger } = this.#parts;
+    const { log } = partition;
+    try {
+      if (log.offline !== null) return await this.#reopen(partition, care);
+      if (partition.awaitsEndCheck) await this.#endChecks.run(() => checkEnd(others, partition));
+      if (log.integrity.needsRepair) await this.#repairs.run(() => this.#repair(partition));
+      if (!log.isShort) log.integrity.expectedEnd = 0;
+      if (!log.isBusy) await log.saveInventory();
+    } catch (error) {
+      if (!(error instanceof DiskError)) throw error;
+      if (partition.closed || isAboutRemoved(error)) return;
+      if (!error.isPassing) log.fail(error);
+      if (error.message === care.failure) return;
+      care.failure = error.message;
+      logger.warn("could not repair a log, and will try again", { log: log.name, reason: error.message });
+    }
+  }
+
+  async #repair(partition: Partition): Promise<void> {
+    const { log } = partition;
+    await repairSegments(log, (range) => findCopy(this.#parts.others, partition, range));
+    if (partition.isLeader && partition.tier !== null) leaveToStore(log);
+    const isReadable = () =>
+      !log.isBusy && log.integrity.needsRepair && !log.integrity.ranges.some(isUnreadable);
+    if (isReadable()) await partition.pause(() => isReadable() ? log.finishRepair() : Promise.resolve());
+  }
+
+  async #reopen(partition: Partition, care: Care): Promise<void> {
+    const { logs, logger, clock } = this.#parts;
+    const { log } = partition;
+    const nowMs = clock.monotonicMs();
+    const sinceMs = care.offlineSinceMs ??= nowMs;
+    if (nowMs - Math.max(sinceMs, care.triedMs) < REOPEN_MS) return;
+    care.triedMs = nowMs;
+    if (nowMs - sinceMs < ABSENT_MS && !log.context.disk.exists(log.directory)) return;
+    await partition.pause(async () => {
+      const next = await logs.reopen(log);
+      if (next === null) return;
+      partition.useLog(next);
+      care.offlineSinceMs = null;
+      logger.info("opened a log again", { log: log.name });
+    });
+  }
+}
+
+/** Gives up the segments up to the last damaged one that the store has: consumers read them from there. */
+function leaveToStore(log: PartitionLog): void {
+  const stored = log.integrity.within({ from: log.logStartOffset, to: log.copiedTo }, "missing").at(-1);
+  if (stored === undefined || log.isBusy) return;
+  const { segments } = log;
+  const end = Math.min(log.copiedTo, log.endOf(segments.list[segments.indexOf(stored.to - 1)]!));
+  log.giveUpCopied?.(end);
+}
+
+/** The offsets that a log lacks, ascending. */
+export function missingRecords({ integrity, isShort, logEndOffset }: PartitionLog): MissingRecords[] {
+  const inside = integrity.ranges.filter(({ kind }) => kind !== "repaired")
+    .map(({ kind, from, to }) => ({ from, to, isLost: kind === "lost" }));
+  return isShort ? [...inside, { from: logEndOffset, to: integrity.expectedEnd, isLost: false }] : inside;
+}

@@ -1,0 +1,99 @@
+/**
+ * A replica that is elected and may have lost its last records first takes them from the other replicas. Otherwise
+ * those would truncate their logs to its end, and the last copies would go (the unclean recovery of KIP-966, done by
+ * the elected replica).
+ */
+
+import type { NodeId } from "../../core/ids.ts";
+import { rangeText } from "../../log/damage/integrity.ts";
+import { BatchView } from "../../records/batch.ts";
+import type { Partition } from "../partition.ts";
+import {
+  commonEnd,
+  historyOf,
+  lastEpochOf,
+  type OtherReplicas,
+  type ReplicaAnswer,
+} from "./other_replicas.ts";
+import { REPAIR_BYTES } from "./repair_reads.ts";
+
+type Others = Pick<OtherReplicas, "of" | "ask">;
+
+/**
+ * Asks every live replica once. A log that is known to be short waits for the others too, or for an operator; then the
+ * offsets that nobody has become a range for the repair, so that no other records get them. Throws DiskError.
+ */
+export async function checkEnd(others: Others, partition: Partition): Promise<void> {
+  const ids = others.of(partition);
+  const probe = { offset: partition.log.logEndOffset, maxBytes: 0 };
+  const answers = (await Promise.all(ids.map((id) => others.ask(partition, id, probe)))).filter((one) =>
+    one !== null
+  );
+  answers.sort((a, b) => lastEpochOf(b) - lastEpochOf(a) || b.logEndOffset - a.logEndOffset);
+  const compared: NodeId[] = [];
+  let isInterrupted = false;
+  for (const answer of answers) {
+    let isDone = continuationOf(partition, answer) === null;
+    if (!isDone) await partition.pause(async () => void (isDone = await takeEnd(others, partition, answer)));
+    if (isDone) compared.push(answer.id);
+    else isInterrupted = true;
+  }
+  const { log, log: { integrity } } = partition;
+  if (!partition.awaitsEndCheck || isInterrupted && !integrity.isLossAccepted) return;
+  if (log.isShort && (compared.length === ids.length || integrity.isLossAccepted)) {
+    await partition.pause(() => log.skipTo(integrity.expectedEnd, integrity.formerEpochs));
+  }
+  partition.onEndChecked(compared);
+}
+
+/** The offset from which another replica has records that this one should have; null when it has none. */
+function continuationOf(partition: Partition, other: ReplicaAnswer): number | null {
+  const own = historyOf(partition);
+  const { logStartOffset, logEndOffset } = partition.log;
+  const [ownEpoch, otherEpoch] = [lastEpochOf(own), lastEpochOf(other)];
+  if (otherEpoch < ownEpoch || otherEpoch > partition.leaderEpoch) return null;
+  const common = commonEnd(own, other);
+  const isComparable = ownEpoch >= 0 && logStartOffset < logEndOffset && other.logStartOffset < logEndOffset;
+  if (!isComparable || common >= logEndOffset) return other.logEndOffset > logEndOffset ? logEndOffset : null;
+  // The leader of a later epoch had all committed records, so the rest of this log was never committed.
+  return otherEpoch > ownEpoch && common > 0 ? common : null;
+}
+
+/** Copies what another replica has beyond this one. False when that was interrupted. Throws DiskError. */
+async function takeEnd(others: Others, partition: Partition, first: ReplicaAnswer): Promise<boolean> {
+  const { log } = partition;
+  const isWanted = () => partition.awaitsEndCheck && !log.isBusy;
+  const from = continuationOf(partition, first);
+  if (from === null || !isWanted()) return from === null;
+  await log.truncateTo(from);
+  for (let answer: ReplicaAnswer | null = first; log.logEndOffset < answer.logEndOffset;) {
+    const offset: number = Math.max(log.logEndOffset, answer.logStartOffset);
+    answer = await others.ask(partition, first.id, { offset, maxBytes: REPAIR_BYTES });
+    if (answer === null || !isWanted() || continuationOf(partition, answer) !== log.logEndOffset) {
+      return false;
+    }
+    if (!await takeAnswer(partition, answer, offset)) return false;
+    log.highWatermark = Math.max(log.highWatermark, answer.highWatermark);
+  }
+  const message = `copied ${rangeText({ from, to: log.logEndOffset })} from broker ${first.id}`;
+  log.context.report({ kind: "repaired", log: log.name, message });
+  return await log.flush();
+}
+
+/** Continues the log with the answer for `offset`. False when the log did not take it. */
+async function takeAnswer({ log }: Partition, answer: ReplicaAnswer, offset: number): Promise<boolean> {
+  const { batches, logStartOffset, missingTo } = answer;
+  const baseOffset = batches.length === 0 ? offset : new BatchView(batches).baseOffset;
+  // Retention or DeleteRecords has removed everything that this log has.
+  if (logStartOffset >= log.logEndOffset && Math.min(baseOffset, offset) !== log.logEndOffset) {
+    const start = Math.min(baseOffset, offset);
+    await log.truncateFullyAndStartAt(start, log.producers.encodeBefore(start));
+  }
+  if (log.isBusy) return false;
+  if (batches.length > 0) {
+    if (log.appendAsFollower(batches).error !== null) return false;
+  } else if (missingTo > offset) await log.skipTo(missingTo, answer.epochs);
+  else if (offset < answer.logEndOffset) return false;
+  log.raiseLogStartOffset(logStartOffset);
+  return true;
+}

@@ -1,0 +1,137 @@
+/** Asks the other replicas of a partition what they have at an offset, and compares their history with this one. */
+
+import { messageOf } from "../../core/errors.ts";
+import type { NodeId } from "../../core/ids.ts";
+import type { Logger } from "../../core/logger.ts";
+import type { EpochEntry } from "../../log/leader_epoch_cache.ts";
+import type { Timers } from "../../platform/platform.ts";
+import { within } from "../../platform/within.ts";
+import { ErrorCode, errorInfo } from "../../protocol/error_codes.ts";
+import { fetch } from "../../protocol/messages/01_fetch.ts";
+import { BatchCursor, verifyBatch } from "../../records/batch.ts";
+import type { Partition } from "../partition.ts";
+import type { Peers } from "../peers.ts";
+
+/** Kafka lets a request with this id read from followers too, up to their high watermark. */
+const DEBUGGING_REPLICA_ID = -2;
+/** The timeouts for an answer without records, which a new leader waits for, and for one with records. */
+const PROBE_TIMEOUT_MS = 2_000;
+const COPY_TIMEOUT_MS = 15_000;
+
+/** The leader epochs of a log, and where the last one ends. */
+export interface History {
+  readonly epochs: readonly EpochEntry[];
+  readonly logEndOffset: number;
+}
+
+/** The answer of a replica. */
+export interface ReplicaAnswer extends History {
+  readonly id: NodeId;
+  readonly logStartOffset: number;
+  readonly highWatermark: number;
+  /** The end of the records that it lacks at the offset; -1 when it does not. */
+  readonly missingTo: number;
+  /** Whole batches with right checksums. */
+  readonly batches: Uint8Array;
+}
+
+export interface OtherReplicasParts {
+  readonly peers: Pick<Peers, "send">;
+  readonly timers: Timers;
+  readonly logger: Logger;
+  /** Whether a broker can be reached, as far as is known. */
+  readonly isAlive: (id: NodeId) => boolean;
+}
+
+export class OtherReplicas {
+  readonly #parts: OtherReplicasParts;
+
+  constructor(parts: OtherReplicasParts) {
+    this.#parts = parts;
+  }
+
+  /** The other replicas, the most trusted first: the leader, then those in sync. */
+  of({ state: { leader, isr, replicas }, localId }: Partition): NodeId[] {
+    return [...new Set([leader, ...isr, ...replicas])].filter((id) =>
+      id !== localId && replicas.includes(id)
+    );
+  }
+
+  /** Null when the replica cannot tell now. With `maxBytes` 0 the answer has no batches. */
+  async ask(
+    partition: Partition,
+    id: NodeId,
+    { offset, maxBytes }: { readonly offset: number; readonly maxBytes: number },
+  ): Promise<ReplicaAnswer | null> {
+    const { peers, timers, logger, isAlive } = this.#parts;
+    if (!isAlive(id)) return null;
+    const wanted = { partition: partition.index, fetchOffset: offset, partitionMaxBytes: maxBytes };
+    const request = {
+      ...{
+        replicaId: DEBUGGING_REPLICA_ID,
+        replicaState: { replicaId: DEBUGGING_REPLICA_ID, replicaEpoch: -1 },
+      },
+      ...{ isRepair: true, maxWaitMs: 0, minBytes: 0 },
+      topics: [{ topic: partition.topic, topicId: partition.topicId, partitions: [wanted] }],
+    };
+    try {
+      const timeoutMs = maxBytes === 0 ? PROBE_TIMEOUT_MS : COPY_TIMEOUT_MS;
+      const response = await within(timers, timeoutMs, peers.send(id, fetch, request));
+      if (response === null) throw new Error(`no response in ${timeoutMs} ms`);
+      const data = response.responses[0]?.partitions[0];
+      if (data?.errorCode !== ErrorCode.NONE) {
+        throw new Error(errorInfo(data?.errorCode ?? response.errorCode).name);
+      }
+      const { logStartOffset, highWatermark } = data;
+      return {
+        ...{ id, logStartOffset, highWatermark, missingTo: response.missingTo },
+        // Kafka and older releases tell neither.
+        logEndOffset: Math.max(response.logEndOffset, highWatermark),
+        epochs: response.epochs ?? [],
+        batches: soundBatches(data.records ?? new Uint8Array(0)),
+      };
+    } catch (error) {
+      const fields = { partition: partition.log.name, replica: id, reason: messageOf(error) };
+      logger.debug("a replica did not answer a request for a repair", fields);
+      return null;
+    }
+  }
+}
+
+/** The whole batches of a response. Throws when one is corrupt. */
+function soundBatches(records: Uint8Array): Uint8Array {
+  const cursor = new BatchCursor(records);
+  while (cursor.next()) {
+    const fault = verifyBatch(records, cursor.at);
+    if (fault !== null) throw new Error(`${fault} at offset ${cursor.baseOffset}`);
+  }
+  return records.subarray(0, cursor.nextAt);
+}
+
+/** The epoch of the last record; -1 when unknown. */
+export function lastEpochOf({ epochs, logEndOffset }: History): number {
+  return epochs.findLast(({ startOffset }) => startOffset < logEndOffset)?.epoch ?? -1;
+}
+
+/**
+ * The offset below which two logs are the same, because both have the record before it from the same leader (KIP-101);
+ * 0 when they share no record.
+ */
+export function commonEnd(one: History, other: History): number {
+  const spans = ({ epochs, logEndOffset }: History) =>
+    epochs.map(({ epoch, startOffset }, index) => ({
+      epoch,
+      from: startOffset,
+      to: Math.min(epochs[index + 1]?.startOffset ?? Infinity, logEndOffset),
+    }));
+  const others = new Map(spans(other).map((span) => [span.epoch, span]));
+  for (const { epoch, from, to } of spans(one).toReversed()) {
+    const same = others.get(epoch);
+    if (same !== undefined && Math.max(from, same.from) < Math.min(to, same.to)) return Math.min(to, same.to);
+  }
+  return 0;
+}
+
+export function historyOf({ log: { epochs, logEndOffset } }: Partition): History {
+  return { epochs: epochs.entries, logEndOffset };
+}

@@ -1,0 +1,58 @@
+/**
+ * Answers the Fetch of a damaged replica (`isRepair`). Any replica serves it, in any role and up to its log end offset,
+ * and tells its leader epochs, so that the sender can verify that the batches are of its own history.
+ */
+
+import { ErrorCode } from "../../protocol/error_codes.ts";
+import type { FetchRequest, FetchResponse } from "../../protocol/messages/01_fetch.ts";
+import { NO_RECORDS } from "../../log/read/log_read.ts";
+import { ClusterRight } from "../../security/acl/rights.ts";
+import type { RequestContext } from "../../server/registry.ts";
+import type { BrokerContext } from "../context.ts";
+
+/** The most bytes in a response, beyond its first batch. */
+export const REPAIR_BYTES = 2 * 1024 * 1024;
+
+/** Reads the first partition of the request. An error means that the sender should ask again. */
+export async function answerRepair(
+  { access, replicas }: BrokerContext,
+  request: FetchRequest,
+  context: RequestContext,
+): Promise<FetchResponse> {
+  const refuse = (errorCode: number) => ({ errorCode, sessionId: 0, responses: [] });
+  if (!access.allows(context, ClusterRight.CLUSTER_ACTION)) {
+    return refuse(ErrorCode.CLUSTER_AUTHORIZATION_FAILED);
+  }
+  const [topic] = request.topics;
+  const wanted = topic?.partitions[0];
+  if (topic === undefined || wanted === undefined) return refuse(ErrorCode.INVALID_REQUEST);
+  const { partition: index, fetchOffset, partitionMaxBytes } = wanted;
+  const partition = replicas.findById(topic.topicId, index) ?? replicas.leaderById(topic.topicId, index);
+  if (typeof partition === "number") return refuse(partition);
+  const { log } = partition;
+  const [missing] = log.integrity.within({ from: fetchOffset, to: fetchOffset + 1 }, "missing");
+  const isThere = missing === undefined && fetchOffset >= log.logStartOffset &&
+    fetchOffset < log.logEndOffset;
+  const options = { upTo: log.logEndOffset, minOneBatch: true, checkEpochs: true };
+  const first = isThere && partitionMaxBytes > 0 && !log.isBusy
+    ? log.read(fetchOffset, Math.min(partitionMaxBytes, REPAIR_BYTES), options)
+    : NO_RECORDS;
+  const read = first.kind === "cold" ? await first.load() : first;
+  if (read.kind !== "records" || log.isBusy) return refuse(ErrorCode.KAFKA_STORAGE_ERROR);
+  const { highWatermark, logStartOffset, logEndOffset, epochs } = log;
+  const answer = { partitionIndex: index, errorCode: ErrorCode.NONE, highWatermark, logStartOffset };
+  return {
+    ...refuse(ErrorCode.NONE),
+    responses: [{
+      topicId: topic.topicId,
+      partitions: [{ ...answer, abortedTransactions: null, records: read.records }],
+    }],
+    logEndOffset,
+    // Compaction may have left no batch before the next damage.
+    missingTo: missing?.to ??
+      (read === NO_RECORDS && isThere && partitionMaxBytes > 0
+        ? log.integrity.unreadableFrom(fetchOffset)?.from ?? logEndOffset
+        : -1),
+    epochs: epochs.entries.slice(),
+  };
+}

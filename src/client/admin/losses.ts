@@ -1,0 +1,25 @@
+/** Records that replicas lack, and the decision to do without them. Only Sluice's brokers know these requests. */
+
+import { alterReplicaLogDirs } from "../../protocol/messages/34_alter_replica_log_dirs.ts";
+import type { Cluster } from "../cluster.ts";
+import { requestTopics } from "../leaders.ts";
+import type { Outcome } from "./call.ts";
+import type { LogDirDescription, ReplicaSize } from "./cluster.ts";
+import { outcomesOfReplicas } from "./disk_moves.ts";
+
+/** The replicas that lack records; the directories must be described with their storage. */
+export function damagedReplicas(dirs: readonly LogDirDescription[]): ReplicaSize[] {
+  return dirs.flatMap(({ replicas }) => replicas).filter(({ storage }) => (storage?.damage.length ?? 0) > 0);
+}
+
+/** Lets these replicas go on without the records that no live replica has. Outcomes are named `topic-partition`. */
+export async function acceptLosses(cluster: Cluster, replicas: readonly ReplicaSize[]): Promise<Outcome[]> {
+  const outcomes: Outcome[] = [];
+  for (const [brokerId, ofBroker] of Map.groupBy(replicas, (one) => one.brokerId)) {
+    const acceptedLosses = requestTopics(ofBroker, ({ partition }) => partition);
+    outcomes.push(
+      ...outcomesOfReplicas(await cluster.send(brokerId, alterReplicaLogDirs, { dirs: [], acceptedLosses })),
+    );
+  }
+  return outcomes;
+}

@@ -1,0 +1,137 @@
+/** The damage of a log, as ranges of offsets, and whether its end is where it should be. Pure state. */
+
+import type { EpochEntry } from "../leader_epoch_cache.ts";
+
+/** The offsets from `from` up to, but not including, `to`. */
+export interface OffsetRange {
+  readonly from: number;
+  readonly to: number;
+}
+
+/** The stages of damage, in their order. */
+export const DAMAGE_KINDS = [
+  /** A whole segment that has to be checked. */
+  "suspect",
+  /** The same for a segment whose file is shorter than it was, or was removed. */
+  "shortened",
+  /** The check found no sound batch for these offsets. */
+  "missing",
+  /** The batches are sound again, but the state of producers and transactions is not rebuilt yet. */
+  "repaired",
+  /** No replica has these records. Readers pass over them; they are reported until an operator accepts the loss. */
+  "lost",
+] as const;
+
+export type DamageKind = (typeof DAMAGE_KINDS)[number];
+
+export interface DamagedRange extends OffsetRange {
+  readonly kind: DamageKind;
+}
+
+/** The part of the state that survives a restart. */
+export interface SavedDamage {
+  readonly ranges: readonly DamagedRange[];
+  /** The log had records up to this offset; 0 unless it ended earlier when it was opened. */
+  readonly expectedEnd: number;
+}
+
+const NO_DAMAGE: SavedDamage = { ranges: [], expectedEnd: 0 };
+
+export function overlaps(a: OffsetRange, b: OffsetRange): boolean {
+  return a.from < b.to && b.from < a.to;
+}
+
+/** A range as operators read it, with its last offset. */
+export function rangeText({ from, to }: OffsetRange): string {
+  return to - from === 1 ? `offset ${from}` : `offsets ${from} to ${to - 1}`;
+}
+
+/** Whether reads of these offsets are refused. */
+export function isUnreadable({ kind }: DamagedRange): boolean {
+  return kind !== "repaired" && kind !== "lost";
+}
+
+export class LogIntegrity implements SavedDamage {
+  expectedEnd: number;
+  /** False when the last process did not close the log: its last records may be missing without a trace. */
+  isEndProven = true;
+  /** The leader epochs that a short log had before it lost its end, as far as they were saved. */
+  formerEpochs: readonly EpochEntry[] = [];
+  /** An operator has accepted the loss of the records that are missing now. */
+  isLossAccepted = false;
+  /** Counts the segments that a repair has changed. */
+  repairs = 0;
+  /** Ascending by their first offsets. */
+  #ranges: readonly DamagedRange[] = NO_DAMAGE.ranges;
+
+  constructor({ ranges, expectedEnd }: SavedDamage = NO_DAMAGE) {
+    this.expectedEnd = expectedEnd;
+    for (const range of ranges) this.add(range);
+  }
+
+  get ranges(): readonly DamagedRange[] {
+    return this.#ranges;
+  }
+
+  /** Whether a repair has work to do inside the log. */
+  get needsRepair(): boolean {
+    return this.#ranges.length > 0 && this.#ranges.some(({ kind }) => kind !== "lost");
+  }
+
+  /** The first range that cannot be read and ends behind `offset`. */
+  unreadableFrom(offset: number): DamagedRange | undefined {
+    return this.#ranges.find((range) => range.to > offset && isUnreadable(range));
+  }
+
+  /** The ranges of these kinds that overlap `span`. */
+  within(span: OffsetRange, ...kinds: readonly DamageKind[]): DamagedRange[] {
+    return this.#ranges.filter((range) => kinds.includes(range.kind) && overlaps(range, span));
+  }
+
+  /** Adds a range. Missing and lost ranges are joined with their neighbours of the same kind. */
+  add({ kind, from, to }: DamagedRange): void {
+    if (from >= to) return;
+    this.remove({ from, to }, kind);
+    const joins = (other: DamagedRange) =>
+      other.kind === kind && (kind === "missing" || kind === "lost") &&
+      (other.to === from || other.from === to);
+    const neighbours = this.#ranges.filter(joins);
+    const joined = {
+      kind,
+      from: Math.min(from, ...neighbours.map((one) => one.from)),
+      to: Math.max(to, ...neighbours.map((one) => one.to)),
+    };
+    this.#ranges = [...this.#ranges.filter((one) => !joins(one)), joined].sort((a, b) => a.from - b.from);
+  }
+
+  /** Takes the offsets of `span` out of the ranges of these kinds. */
+  remove(span: OffsetRange, ...kinds: readonly DamageKind[]): void {
+    if (this.#ranges.length === 0) return;
+    this.#ranges = this.#ranges.flatMap((range) =>
+      kinds.includes(range.kind) && overlaps(range, span)
+        ? [{ ...range, to: span.from }, { ...range, from: span.to }].filter(({ from, to }) => from < to)
+        : [range]
+    ).sort((a, b) => a.from - b.from);
+  }
+
+  /** The log was truncated at `offset`; it should have had records up to `expectedEnd`, which is 0 as a rule. */
+  onTruncated(offset: number, expectedEnd: number): void {
+    this.remove({ from: offset, to: Infinity }, ...DAMAGE_KINDS);
+    this.expectedEnd = expectedEnd;
+  }
+
+  /** The records below `offset` were deleted, so they need no repair. */
+  onDeleted(offset: number): void {
+    for (const range of this.#ranges) {
+      if (!isUnreadable(range) || range.to > offset) continue;
+      this.remove(range, range.kind);
+      this.add({ ...range, kind: "repaired" });
+    }
+  }
+
+  /** Forgets the lost ranges, and lets the repair give up the missing ones when no live replica has them. */
+  acceptLoss(): void {
+    this.remove({ from: 0, to: Infinity }, "lost");
+    this.isLossAccepted = this.needsRepair || this.expectedEnd > 0;
+  }
+}

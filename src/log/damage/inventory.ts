@@ -1,0 +1,127 @@
+/**
+ * The inventory of a log: a file beside its segments that lists the closed ones with their sizes, and the known damage.
+ * A start compares it with the directory, and so notices missing records without reading any. A log with one segment
+ * and no damage has none. Kafka ignores the file.
+ *
+ * It never promises more than a crash can leave. A segment is added when it is durable. A truncation saves the file
+ * before it cuts. Retention and compaction rename a segment to `.deleted`, which records their decision, and remove
+ * that file only after the inventory is saved without it.
+ */
+
+import { DecodeError } from "../../core/errors.ts";
+import { SharedRuns } from "../../core/shared_runs.ts";
+import { DiskError } from "../../platform/disk.ts";
+import { checkpointNumber, decodeCheckpoint, encodeCheckpoint } from "../checkpoint_file.ts";
+import { INVENTORY } from "../file_names.ts";
+import type { LogParts } from "../log_parts.ts";
+import type { PartitionLog } from "../partition_log.ts";
+import { join } from "../paths.ts";
+import { DAMAGE_KINDS, type DamagedRange, type SavedDamage } from "./integrity.ts";
+
+/** The content of an inventory. */
+export interface Holdings extends SavedDamage {
+  /** Ascending. Each ends where the next one begins, the last where `open` does. */
+  readonly closed: readonly { readonly baseOffset: number; readonly sizeBytes: number }[];
+  /** The segment behind them, and the log end offset when the file was saved; that part may not be durable. */
+  readonly open: { readonly baseOffset: number; readonly writtenTo: number } | null;
+}
+
+/** In the format of Kafka's checkpoint files, with a word and two numbers on each line. */
+function encodeHoldings({ closed, open, ranges, expectedEnd }: Holdings): Uint8Array {
+  return encodeCheckpoint([
+    ...closed.map(({ baseOffset, sizeBytes }) => `closed ${baseOffset} ${sizeBytes}`),
+    ...open === null ? [] : [`open ${open.baseOffset} ${open.writtenTo}`],
+    ...ranges.map(({ kind, from, to }) => `${kind} ${from} ${to}`),
+    ...expectedEnd === 0 ? [] : [`end ${expectedEnd} 0`],
+  ]);
+}
+
+/** Throws DecodeError. */
+export function decodeHoldings(bytes: Uint8Array): Holdings {
+  const closed: Holdings["closed"][number][] = [];
+  const ranges: DamagedRange[] = [];
+  let open: Holdings["open"] = null;
+  let expectedEnd = 0;
+  for (const [word, ...numbers] of decodeCheckpoint(bytes, 3)) {
+    const [first, second] = numbers.map(checkpointNumber) as [number, number];
+    const kind = DAMAGE_KINDS.find((one) => one === word);
+    if (kind !== undefined) ranges.push({ kind, from: first, to: second });
+    else if (word === "end") expectedEnd = first;
+    else if (open !== null || first <= (closed.at(-1)?.baseOffset ?? -1)) {
+      throw new DecodeError(`read inventory: segment ${first} is out of order`);
+    } else if (word === "closed") closed.push({ baseOffset: first, sizeBytes: second });
+    else if (word === "open") open = { baseOffset: first, writtenTo: second };
+    else throw new DecodeError(`read inventory: unknown entry "${word?.slice(0, 40)}"`);
+  }
+  if (closed.length > 0 && open === null) {
+    throw new DecodeError("read inventory: the open segment is missing");
+  }
+  return { closed, open, ranges, expectedEnd };
+}
+
+/** Keeps the inventory of an open log up to date. */
+export class Inventory {
+  readonly #log: PartitionLog;
+  readonly #parts: Pick<LogParts, "flusher">;
+  #writes: SharedRuns | null = null;
+  /** The content of the file; null when there is none. */
+  #saved: Holdings | null;
+
+  constructor(log: PartitionLog, parts: Pick<LogParts, "flusher">, saved: Holdings | null) {
+    this.#log = log;
+    this.#parts = parts;
+    this.#saved = saved;
+  }
+
+  /** Whether the file differs from the log by more than appended records. */
+  get isUnsaved(): boolean {
+    const { segments, integrity, isRepairable } = this.#log;
+    if (!isRepairable) return false;
+    const saved = this.#saved;
+    const hasNoDamage = integrity.ranges.length === 0 && integrity.expectedEnd === 0;
+    if (saved === null) return !hasNoDamage || segments.count > 1 && this.#holdings().closed.length > 0;
+    const now = this.#holdings();
+    const { open } = saved;
+    const hasGrown = open !== null && open.baseOffset === now.open?.baseOffset &&
+      open.writtenTo <= now.open.writtenTo;
+    return JSON.stringify(hasGrown ? { ...now, open } : now) !== JSON.stringify(saved);
+  }
+
+  /** Resolves when the file has the state at the time of the call, durably. Throws DiskError. */
+  save(): Promise<void> {
+    if (this.#writes === null && !this.isUnsaved) return Promise.resolve();
+    return (this.#writes ??= new SharedRuns(() => this.#write())).run();
+  }
+
+  async #write(): Promise<void> {
+    const { context: { disk }, directory, closed } = this.#log;
+    if (closed || !this.isUnsaved) return;
+    const holdings = this.#holdings();
+    const path = join(directory, INVENTORY);
+    try {
+      await disk.writeFileAtomic(path, encodeHoldings(holdings));
+      this.#saved = holdings;
+    } catch (error) {
+      if (!(error instanceof DiskError && error.code === "no-space")) throw error;
+      // Retention must work on a full disk. A stale file may report too much, a missing one would hide the damage.
+      if (holdings.ranges.length > 0 || holdings.expectedEnd > 0) return;
+      disk.remove(path);
+      await disk.syncDirectory(directory);
+      this.#saved = null;
+    }
+  }
+
+  #holdings(): Holdings {
+    const { segments: { list }, integrity: { ranges, expectedEnd }, logEndOffset } = this.#log;
+    const { settledOffset } = this.#parts.flusher;
+    const settled = list.filter((_, index) => (list[index + 1]?.baseOffset ?? Infinity) <= settledOffset);
+    const baseOffset = list[settled.length]?.baseOffset ?? logEndOffset;
+    const isEmpty = settled.length === 0 && logEndOffset <= baseOffset;
+    return {
+      closed: settled.map(({ baseOffset, sizeBytes }) => ({ baseOffset, sizeBytes })),
+      open: isEmpty ? null : { baseOffset, writtenTo: logEndOffset },
+      ranges,
+      expectedEnd,
+    };
+  }
+}

@@ -1,0 +1,78 @@
+/** Compares the files of a log with its inventory when the log is opened. Reads no records. */
+
+import { DELETED_SUFFIX, LOG_SUFFIX, offsetName, offsetOfName } from "../file_names.ts";
+import type { EpochEntry } from "../leader_epoch_cache.ts";
+import type { DamagedRange } from "./integrity.ts";
+import type { Holdings } from "./inventory.ts";
+
+/** The facts about a log's directory. */
+export interface FoundFiles {
+  /** The names of its files, and the size of one. */
+  readonly names: readonly string[];
+  readonly sizeOf: (name: string) => number;
+  /** From the checkpoint files. */
+  readonly logStartOffset: number;
+  readonly recoveryPoint: number;
+  readonly epochs: readonly EpochEntry[];
+  /** Whether the operating system has kept everything that was written, synced or not. */
+  readonly isAllWritten: boolean;
+}
+
+/** The differences between the inventory and the files. */
+export interface InventoryFindings {
+  /** The base offsets of the missing segments. Each needs an empty file, which a repair fills. */
+  readonly absent: readonly number[];
+  readonly damage: readonly (DamagedRange & { readonly reason: string })[];
+  /** The segments below it are durable with their indexes. */
+  readonly settledOffset: number;
+  /** The log must reach this offset. */
+  readonly endOffset: number;
+}
+
+export const NO_FINDINGS: InventoryFindings = { absent: [], damage: [], settledOffset: 0, endOffset: 0 };
+
+/** The sizes of the files with a suffix, by their base offsets. */
+function sizesOf({ names, sizeOf }: FoundFiles, suffix: string): Map<number, number> {
+  return new Map(names.flatMap((name) => {
+    const baseOffset = offsetOfName(name, suffix);
+    return baseOffset === null ? [] : [[baseOffset, sizeOf(name)]];
+  }));
+}
+
+export function checkInventory({ closed, open }: Holdings, found: FoundFiles): InventoryFindings {
+  if (open === null) return NO_FINDINGS;
+  const segments = sizesOf(found, LOG_SUFFIX);
+  // These were deleted or replaced on purpose.
+  const deleted = sizesOf(found, LOG_SUFFIX + DELETED_SUFFIX);
+  const bases = [...segments.keys()].sort((a, b) => a - b);
+  // Kafka records a log start offset at the beginning of a segment only in the file of epochs.
+  const firstOffset = Math.min(found.epochs[0]?.startOffset ?? 0, bases[0] ?? Infinity);
+  const startOffset = Math.max(found.logStartOffset, firstOffset);
+  const later = bases.filter((baseOffset) => baseOffset > open.baseOffset);
+  // The inventory is saved before the recovery point passes a segment. So Kafka, or an older release, used this log.
+  if (later.some((baseOffset) => baseOffset < found.recoveryPoint)) return NO_FINDINGS;
+  const absent: number[] = [];
+  const damage: InventoryFindings["damage"][number][] = [];
+  const noteAbsent = (from: number, to: number) => {
+    absent.push(from);
+    damage.push({ kind: "shortened", from, to, reason: `${offsetName(from)}${LOG_SUFFIX} is missing` });
+  };
+  for (const [index, { baseOffset: from, sizeBytes }] of closed.entries()) {
+    const to = (closed[index + 1] ?? open).baseOffset;
+    const size = segments.get(from);
+    if (size === sizeBytes || to <= startOffset || deleted.get(from) === sizeBytes) continue;
+    if (size === undefined) noteAbsent(from, to);
+    else {
+      const reason = `${offsetName(from)}${LOG_SUFFIX} has ${size} bytes, expected ${sizeBytes}`;
+      damage.push({ kind: size < sizeBytes ? "shortened" : "suspect", from, to, reason });
+    }
+  }
+  const { baseOffset, writtenTo } = open;
+  if (!segments.has(baseOffset) && !deleted.has(baseOffset)) {
+    const [next = Infinity] = later;
+    if (later.length === 0 && closed.length > 0) absent.push(baseOffset);
+    else if (later.length > 0 && found.isAllWritten && next > startOffset) noteAbsent(baseOffset, next);
+  }
+  const settledOffset = closed.length === 0 ? 0 : baseOffset;
+  return { absent, damage, settledOffset, endOffset: found.isAllWritten ? writtenTo : settledOffset };
+}

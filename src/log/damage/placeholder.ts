@@ -1,0 +1,24 @@
+/**
+ * A batch without records that takes the offsets of lost ones, like those that compaction leaves. Consumers and
+ * followers pass over it, so the offsets are never given to other records.
+ */
+
+import { type BatchView, NO_PRODUCER_ID, setMaxTimestamp } from "../../records/batch.ts";
+import { BatchBuilder } from "../../records/batch_builder.ts";
+import type { OffsetRange } from "./integrity.ts";
+
+/** Marks a placeholder, and lets retention remove it as soon as the records before it are gone. */
+const TIMESTAMP_MS = 0;
+
+export function placeholderFor({ from, to }: OffsetRange, partitionLeaderEpoch: number): Uint8Array {
+  const builder = new BatchBuilder({ baseOffset: from, partitionLeaderEpoch });
+  builder.keepLastOffset(to - 1);
+  const bytes = builder.build();
+  setMaxTimestamp(bytes, 0, { type: "CreateTime", maxTimestampMs: TIMESTAMP_MS });
+  return bytes;
+}
+
+export function isPlaceholder(batch: BatchView): boolean {
+  return batch.recordsCount === 0 && batch.producerId === NO_PRODUCER_ID &&
+    batch.maxTimestamp === TIMESTAMP_MS;
+}

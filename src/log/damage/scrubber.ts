@@ -1,0 +1,152 @@
+/**
+ * Scrubbing: reads and verifies the closed segments of a data directory in the background, one after the other, so
+ * that damage is found while other replicas still have a copy. A file keeps its place over a restart.
+ */
+
+import { encodeUtf8 } from "../../core/bytes.ts";
+import { runSteps, Stopped } from "../../core/runner.ts";
+import type { Steps } from "../../core/steps.ts";
+import { DiskError } from "../../platform/disk.ts";
+import { readIfPresent } from "../checkpoint_file.ts";
+import { LOG_SUFFIX, SCRUB_POSITION } from "../file_names.ts";
+import type { LogContext } from "../log_context.ts";
+import type { LogDirectory } from "../log_directory.ts";
+import type { PartitionLog } from "../partition_log.ts";
+import { baseName, join } from "../paths.ts";
+import { isAboutRemoved, type Segment } from "../segment.ts";
+import { checkSegment, firstDamage, type SegmentFindings } from "./segment_check.ts";
+
+/** The lowest speed within a segment, in bytes a millisecond, so that no file stays open for long. */
+const MIN_BYTES_PER_MS = 4096;
+/** The shortest pause within a segment. */
+const PAUSE_MS = 100;
+
+/** The longest time between two looks at the logs. */
+const MAX_REST_MS = 60_000;
+
+/** The last checked segment. */
+interface Position {
+  readonly log: string;
+  readonly baseOffset: number;
+}
+
+export interface ScrubOptions {
+  /** `log.scrub.interval.ms`: the time for all segments. */
+  readonly intervalMs: number;
+  readonly isStopped: () => boolean;
+}
+
+export class Scrubber {
+  /** The bytes that were verified. */
+  scrubbedBytes = 0;
+  readonly #context: LogContext;
+  readonly #directory: LogDirectory;
+  #position: Position | null = null;
+  /** How many bytes may be read; negative after a large segment. */
+  #creditBytes = 0;
+  #creditedMs: number;
+
+  constructor(context: LogContext, directory: LogDirectory) {
+    this.#context = context;
+    this.#directory = directory;
+    this.#creditedMs = context.clock.monotonicMs();
+  }
+
+  /** Checks the segments that have become due since the last call. Throws DiskError. */
+  async run(options: ScrubOptions): Promise<void> {
+    const nowMs = this.#context.clock.monotonicMs();
+    const passedMs = nowMs - this.#creditedMs;
+    if (passedMs < Math.min(options.intervalMs / 10, MAX_REST_MS)) return;
+    this.#creditedMs = nowMs;
+    if (options.intervalMs === 0) return;
+    const logs = [...this.#directory.logs.values()].filter((log) => !log.isBusy && log.segments.count > 1);
+    const totalBytes = logs.reduce((sum, log) => sum + log.sizeBytes - log.active.sizeBytes, 0);
+    const bytesPerMs = totalBytes / options.intervalMs;
+    this.#creditBytes = Math.min(totalBytes, this.#creditBytes + passedMs * bytesPerMs);
+    if (this.#creditBytes <= 0) return;
+    const path = join(this.#directory.path, SCRUB_POSITION);
+    const last = this.#position ??= decodePosition(readIfPresent(this.#context.disk, path));
+    for (const { log, segment } of segmentsAfter(logs, last)) {
+      if (this.#creditBytes <= 0 || options.isStopped()) break;
+      await this.#scrub(log, segment, { ...options, bytesPerMs: Math.max(2 * bytesPerMs, MIN_BYTES_PER_MS) });
+      this.#creditBytes -= segment.sizeBytes;
+      this.#position = { log: log.name, baseOffset: segment.baseOffset };
+    }
+    if (options.isStopped()) return;
+    const { log, baseOffset } = this.#position;
+    await this.#context.disk.writeFileAtomic(path, encodeUtf8(`${log} ${baseOffset}\n`)).catch((error) => {
+      // On a full disk the next process repeats some segments.
+      if (!(error instanceof DiskError && error.isPassing)) throw error;
+    });
+  }
+
+  async #scrub(log: PartitionLog, segment: Segment, options: ScrubOptions & { readonly bytesPerMs: number }) {
+    const { truncations, context } = log;
+    const isStopped = () =>
+      options.isStopped() || log.isBusy || log.truncations !== truncations || segment.deleted ||
+      !segment.sealed;
+    if (isStopped() || log.integrity.needsRepair) return;
+    try {
+      const path = segment.path(LOG_SUFFIX);
+      // An open file can still be read after somebody has removed it.
+      context.disk.fileSize(path);
+      const steps = this.#paced(log, segment, options.bytesPerMs);
+      const found = await runSteps(steps, {
+        loop: context,
+        what: "log: scrub",
+        background: context,
+        isStopped,
+      });
+      this.scrubbedBytes += segment.sizeBytes;
+      const damage = firstDamage(found);
+      if (damage !== null && !isStopped()) {
+        log.noteDamage(`${baseName(path)} has ${damage}`, segment.baseOffset);
+      }
+    } catch (error) {
+      if (error instanceof Stopped) return;
+      if (!(error instanceof DiskError)) throw error;
+      if (!isStopped() && !isAboutRemoved(error) && !error.isPassing) log.fail(error);
+    }
+  }
+
+  *#paced(log: PartitionLog, segment: Segment, bytesPerMs: number): Steps<SegmentFindings> {
+    let [position, pausedAt] = [0, 0];
+    const check = checkSegment(log, segment, { onProgress: (reached) => position = reached });
+    for (let step = check.next();;) {
+      if (step.done === true) return step.value;
+      try {
+        yield step.value;
+        const dueMs = Math.floor((position - pausedAt) / bytesPerMs);
+        if (dueMs >= PAUSE_MS) {
+          pausedAt = position;
+          yield this.#context.timers.sleep(dueMs);
+        }
+      } catch (error) {
+        step = check.throw(error);
+        continue;
+      }
+      step = check.next();
+    }
+  }
+}
+
+/** An unreadable position starts a new round. */
+function decodePosition(bytes: Uint8Array | null): Position {
+  const [, log = "", baseOffset = "-1"] =
+    /^(\S+) (\d+)\s*$/.exec(new TextDecoder().decode(bytes ?? undefined)) ?? [];
+  return { log, baseOffset: Number(baseOffset) };
+}
+
+/** All closed segments once, by the names of their logs and their offsets, beginning behind `last`. */
+function* segmentsAfter(logs: readonly PartitionLog[], last: Position) {
+  const sorted = logs.toSorted((a, b) => a.name < b.name ? -1 : 1);
+  for (const isBehind of [true, false]) {
+    for (const log of sorted) {
+      for (const segment of log.segments.list.slice(0, -1)) {
+        const comesLater = log.name > last.log ||
+          log.name === last.log && segment.baseOffset > last.baseOffset;
+        if (comesLater === isBehind) yield { log, segment };
+      }
+    }
+  }
+}

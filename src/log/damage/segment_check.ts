@@ -1,0 +1,102 @@
+/** Reads a whole segment, verifies every batch, and tells where it is damaged. Changes nothing. */
+
+import type { Steps } from "../../core/steps.ts";
+import { firstOffsetOf, MisplacedBatches } from "../batch_order.ts";
+import type { PartitionLog } from "../partition_log.ts";
+import { scanBatches } from "../recovery/segment_scan.ts";
+import type { Segment } from "../segment.ts";
+import { type OffsetRange, rangeText } from "./integrity.ts";
+import { isPlaceholder } from "./placeholder.ts";
+
+/** A place between two sound batches, or at an end of the segment, where offsets or batches are not in order. */
+export interface Gap extends OffsetRange {
+  /** The bytes in this place. */
+  readonly position: number;
+  readonly endPosition: number;
+  /** Why these bytes are damaged; null when there are none, as after a compaction. */
+  readonly fault: string | null;
+}
+
+/** Consecutive batches with the same leader epoch, which the log has recorded otherwise. */
+export interface OddEpoch extends OffsetRange {
+  readonly epoch: number;
+  /** Where the first one begins. */
+  readonly position: number;
+  readonly batches: number;
+}
+
+export interface SegmentFindings {
+  readonly gaps: readonly Gap[];
+  readonly oddEpochs: readonly OddEpoch[];
+  /** The offsets that stand for lost records. */
+  readonly placeholders: readonly OffsetRange[];
+  /** The checksum of the last sound batch; 0 when there is none. */
+  readonly lastCrc: number;
+}
+
+export interface SegmentCheckOptions {
+  /** Whether a gap without damaged bytes is of interest. A compacted segment may have millions. */
+  readonly isWanted?: (gap: OffsetRange) => boolean;
+  /** Called with the position that the check has reached. */
+  readonly onProgress?: (position: number) => void;
+}
+
+/** Checks a closed segment. Throws DiskError. */
+export function* checkSegment(
+  log: PartitionLog,
+  segment: Segment,
+  { isWanted = () => false, onProgress }: SegmentCheckOptions = {},
+): Steps<SegmentFindings> {
+  const endOffset = log.endOf(segment);
+  const gaps: Gap[] = [];
+  const oddEpochs: OddEpoch[] = [];
+  const placeholders: OffsetRange[] = [];
+  const misplaced = new MisplacedBatches();
+  let from = segment.baseOffset;
+  let position = 0;
+  let lastCrc = 0;
+  let fault: string | null = null;
+  const endGap = (to: number, endPosition: number) => {
+    if (misplaced.mayFill({ from, to })) fault ??= "a wrong offset";
+    // Batches that only repeat offsets (KAFKA-3919) hide no records, and stay where they are.
+    if (fault !== null) gaps.push({ from, to, position, endPosition, fault });
+    else if (from < to && isWanted({ from, to })) {
+      gaps.push({ from, to, position, endPosition: position, fault });
+    }
+    fault = null;
+  };
+  yield* scanBatches(segment, {
+    endOffset,
+    checkCrc: true,
+    onFault: (found) => (fault ??= found, true),
+    onMisplaced: (batch) => misplaced.add(batch),
+    onBatch: (batch, at) => {
+      const { baseOffset, nextOffset, partitionLeaderEpoch: epoch } = batch;
+      endGap(firstOffsetOf(batch, from), at);
+      const recorded = batch.isMessage ? -1 : log.epochs.epochAt(batch.lastOffset);
+      if (recorded >= 0 && epoch !== recorded) {
+        const last = oddEpochs.at(-1);
+        const run = last?.epoch === epoch && last.to === from
+          ? oddEpochs.pop()!
+          : { from: baseOffset, epoch, position: at, batches: 0 };
+        oddEpochs.push({ ...run, to: nextOffset, batches: run.batches + 1 });
+      }
+      if (isPlaceholder(batch)) placeholders.push({ from: baseOffset, to: nextOffset });
+      from = nextOffset;
+      lastCrc = batch.crc;
+      position = at + batch.sizeBytes;
+      onProgress?.(position);
+    },
+  });
+  endGap(endOffset, segment.sizeBytes);
+  return { gaps, oddEpochs, placeholders, lastCrc };
+}
+
+/** The first damage that a check has found, for the operator; null when there is none. */
+export function firstDamage({ gaps, oddEpochs: [odd] }: SegmentFindings): string | null {
+  const gap = gaps.find(({ fault }) => fault !== null);
+  if (gap !== undefined) {
+    return `${gap.fault} at position ${gap.position}` + (gap.from < gap.to ? `, ${rangeText(gap)}` : "");
+  }
+  return odd === undefined ? null : `unexpected leader epoch ${odd.epoch} at ${rangeText(odd)}`;
+}

@@ -1,0 +1,297 @@
+/**
+ * Repairs the damaged segments of a log. Each is checked, then written again with its sound batches and with copies of
+ * the missing ones, and swapped in like a compacted segment. So nothing sound is removed before its replacement is
+ * durable. The damaged bytes are kept in a `.cut` file.
+ */
+
+import { runSteps, Stopped } from "../../core/runner.ts";
+import { type Steps, waitFor } from "../../core/steps.ts";
+import { BATCH_HEADER_BYTES, batches, BatchView, setPartitionLeaderEpoch } from "../../records/batch.ts";
+import { swapSegments } from "../compaction/segment_swap.ts";
+import { CLEANED_SUFFIX } from "../file_names.ts";
+import { MAX_RELATIVE_OFFSET } from "../offset_index.ts";
+import type { PartitionLog } from "../partition_log.ts";
+import { CutRecords } from "../recovery/cut_records.ts";
+import { rebuildIndexes } from "../recovery/segment_rebuild.ts";
+import { Segment } from "../segment.ts";
+import { type OffsetRange, overlaps, rangeText } from "./integrity.ts";
+import { placeholderFor } from "./placeholder.ts";
+import { checkSegment, type Gap, type OddEpoch } from "./segment_check.ts";
+
+/** The answer for the first offsets of a range, up to `to`. */
+export type Copy =
+  /** Verified batches of this log. There are none where compaction has removed the records. */
+  | { readonly kind: "found"; readonly to: number; readonly batches: Uint8Array; readonly origin: string }
+  /** No copy exists. */
+  | { readonly kind: "lost"; readonly to: number }
+  /** A copy may exist, but cannot be had now. */
+  | { readonly kind: "unknown"; readonly to: number };
+
+/** Looks for copies of the batches in a range. */
+export type CopySource = (range: OffsetRange) => Promise<Copy>;
+
+const COPY_BYTES = 1024 * 1024;
+/** More unsynced data would delay the syncs of other logs. */
+const UNSYNCED_BYTES = 8 * COPY_BYTES;
+
+/**
+ * Goes once through the segments with unreadable ranges. Resolves early when the log is truncated or closed. Throws
+ * DiskError.
+ */
+export async function repairSegments(log: PartitionLog, source: CopySource): Promise<void> {
+  const { integrity, segments } = log;
+  let offset = segments.first.baseOffset;
+  for (let range; !log.isBusy && (range = integrity.unreadableFrom(offset)) !== undefined;) {
+    const segment = segments.list[segments.indexOf(Math.max(offset, range.from))]!;
+    const span = { from: segment.baseOffset, to: log.endOf(segment) };
+    if (span.to <= offset) return;
+    offset = span.to;
+    const isChecked = integrity.within(span, "suspect", "shortened").length === 0;
+    if (isChecked && !await hasNews(source, missingIn(log, span))) continue;
+    if (log.isBusy || segment.deleted) return;
+    if (segment === log.active) log.roll();
+    // The files of a segment that is replaced must be complete.
+    await log.flusher.idle();
+    if (!segment.sealed || segment.indexPins > 0) return;
+    await log.rewrite(() => new SegmentRepair(log, segment, source).run());
+  }
+}
+
+/** The missing offsets within a span that are not deleted. */
+function missingIn({ integrity, logStartOffset }: PartitionLog, span: OffsetRange): OffsetRange[] {
+  return integrity.within(span, "missing")
+    .map(({ from, to }) => ({ from: Math.max(from, span.from, logStartOffset), to: Math.min(to, span.to) }))
+    .filter(({ from, to }) => from < to);
+}
+
+/** Whether the source knows about any of these offsets, so that writing the segment again is worth its cost. */
+async function hasNews(source: CopySource, ranges: readonly OffsetRange[]): Promise<boolean> {
+  for (const { from, to } of ranges) {
+    for (let offset = from; offset < to;) {
+      const copy = await source({ from: offset, to });
+      if (copy.kind !== "unknown") return true;
+      offset = copy.to;
+    }
+  }
+  return false;
+}
+
+class SegmentRepair {
+  readonly #log: PartitionLog;
+  readonly #old: Segment;
+  readonly #source: CopySource;
+  readonly #span: OffsetRange;
+  readonly #truncations: number;
+  /** The ranges that have got their batches or a placeholder. */
+  readonly #filled: (OffsetRange & { readonly origin: string | null })[] = [];
+  /** The leader epochs of copied batches that the log has recorded otherwise. */
+  readonly #epochs: (OffsetRange & { readonly epoch: number })[] = [];
+  #unsyncedBytes = 0;
+
+  constructor(log: PartitionLog, segment: Segment, source: CopySource) {
+    this.#log = log;
+    this.#old = segment;
+    this.#source = source;
+    this.#span = { from: segment.baseOffset, to: log.endOf(segment) };
+    this.#truncations = log.truncations;
+  }
+
+  get #isWanted(): boolean {
+    return !this.#log.isBusy && this.#log.truncations === this.#truncations && !this.#old.deleted;
+  }
+
+  async run(): Promise<void> {
+    if (!this.#isWanted || !this.#old.sealed) return;
+    const work = { loop: this.#log.context, what: "log: repair", isStopped: () => !this.#isWanted };
+    try {
+      const gaps = await runSteps(this.#check(), work);
+      const hasWork = gaps.some(({ fault }) => fault !== null) ||
+        await hasNews(this.#source, missingIn(this.#log, this.#span));
+      if (!hasWork || !this.#isWanted) return;
+      const { context, directory } = this.#log;
+      const repaired = new Segment({ ...context, directory }, {
+        ...{ baseOffset: this.#old.baseOffset, sizeBytes: 0, createdMs: this.#old.createdMs },
+        suffix: CLEANED_SUFFIX,
+      });
+      // The pool must not drop the indexes before they are in their files.
+      repaired.pins++;
+      try {
+        await runSteps(this.#write(repaired, gaps), work);
+        if (this.#isWanted && await swapSegments(this.#log, [this.#old], repaired)) await this.#noteFilled();
+      } finally {
+        repaired.pins--;
+        if (repaired.path("").endsWith(CLEANED_SUFFIX)) repaired.removeFiles();
+      }
+    } catch (error) {
+      if (!(error instanceof Stopped)) throw error;
+    }
+  }
+
+  /** Finds the damage, and narrows the suspect ranges to it. Returns the gaps that need batches. */
+  *#check(): Steps<readonly Gap[]> {
+    const log = this.#log;
+    const { integrity } = log;
+    const span = this.#span;
+    const isShortened = integrity.within(span, "shortened").length > 0;
+    // Compaction leaves gaps too, but keeps the last batch of a segment.
+    const isWanted = (gap: OffsetRange) =>
+      integrity.within(gap, "missing").length > 0 ||
+      isShortened && (gap.to === span.to || !log.config.cleanupCompact);
+    const { gaps, oddEpochs, placeholders } = yield* checkSegment(log, this.#old, { isWanted });
+    for (const odd of oddEpochs) yield* this.#correctEpoch(odd);
+    // Where the batches are sound, a wrong index has misled a read.
+    if (gaps.length === 0) yield log.segments.rebuildIndexes(this.#old, log.config.indexIntervalBytes);
+    const known = integrity.within(span, "missing");
+    const lost = integrity.within(span, "lost");
+    integrity.remove(span, "suspect", "shortened", "missing");
+    integrity.add({ ...span, kind: "repaired" });
+    // An operator has put the file back.
+    if (lost.length > 0 && placeholders.length === 0) integrity.remove(span, "lost");
+    // A crash came between an earlier repair and its record.
+    for (const range of placeholders) {
+      if (range.to > log.logStartOffset && known.some((one) => overlaps(one, range))) log.noteLost(range);
+    }
+    for (const { from, to } of gaps) {
+      integrity.add({ kind: "missing", from, to });
+      if (from === to || to <= log.logStartOffset || known.some((one) => overlaps(one, { from, to }))) {
+        continue;
+      }
+      this.#report("damaged", `log ${log.name} lacks ${rangeText({ from, to })}`);
+    }
+    integrity.onDeleted(log.logStartOffset);
+    yield log.saveInventory();
+    return gaps;
+  }
+
+  /** No checksum covers an epoch. One odd batch is wrong itself; several show that the log's record is wrong. */
+  *#correctEpoch(odd: OddEpoch): Steps<void> {
+    const log = this.#log;
+    log.integrity.repairs++;
+    if (odd.batches > 1) return log.correctEpoch(odd);
+    const epoch = log.epochs.epochAt(odd.to - 1);
+    yield this.#old.withFile(async (file) => {
+      const header = new Uint8Array(BATCH_HEADER_BYTES);
+      if (file.readNow(header, odd.position) < header.length) return;
+      setPartitionLeaderEpoch(header, 0, epoch);
+      file.write(header, odd.position);
+      await file.sync();
+    });
+    this.#report("repaired", `set the leader epoch of ${rangeText(odd)} from ${odd.epoch} to ${epoch}`);
+  }
+
+  *#write(repaired: Segment, gaps: readonly Gap[]): Steps<void> {
+    const log = this.#log;
+    // It may be left from an attempt that failed.
+    if (repaired.file().size > 0) repaired.file().truncate(0);
+    let position = 0;
+    for (const gap of gaps) {
+      yield* this.#copy(repaired, { from: position, to: gap.position });
+      yield* this.#fill(repaired, gap);
+      position = gap.endPosition;
+    }
+    yield* this.#copy(repaired, { from: position, to: this.#old.sizeBytes });
+    yield* rebuildIndexes(repaired, log.config.indexIntervalBytes, this.#span.to);
+    repaired.abortedTxns = this.#old.abortedTxns;
+    repaired.seal();
+    // Bytes that have only passed through are verified by their next reader.
+    repaired.writtenFrom = repaired.sizeBytes;
+    const damaged = gaps.filter(({ position, endPosition }) => position < endPosition);
+    if (damaged.length === 0) return;
+    const cut = new CutRecords(log.context, log.directory);
+    yield cut.keep(
+      this.#old,
+      damaged.map(({ position, endPosition }) => ({ from: position, to: endPosition })),
+    );
+    cut.prune();
+  }
+
+  /** Copies the bytes between two positions of the old file. */
+  *#copy(repaired: Segment, { from, to }: { readonly from: number; readonly to: number }): Steps<void> {
+    const buffer = new Uint8Array(Math.min(COPY_BYTES, to - from));
+    for (let at = from; at < to; at += buffer.length) {
+      const part = buffer.subarray(0, Math.min(buffer.length, to - at));
+      const length = yield* waitFor(this.#old.withFile((file) => file.read(part, at)));
+      if (length < part.length) throw new Stopped("the file has changed since its check");
+      yield* this.#append(repaired, part);
+    }
+  }
+
+  *#fill(repaired: Segment, gap: OffsetRange): Steps<void> {
+    const { epochs } = this.#log;
+    const start = Math.min(Math.max(gap.from, this.#log.logStartOffset), gap.to);
+    // Deleted records need no copy, but the file stays without gaps.
+    if (start === gap.to) yield* this.#addPlaceholders(repaired, gap);
+    for (let from = start; from < gap.to;) {
+      const copy = yield* waitFor(this.#source({ from, to: gap.to }));
+      if (from === start) {
+        const hasBatch = copy.kind === "found" && copy.batches.length > 0;
+        const to = Math.min(start, hasBatch ? new BatchView(copy.batches).baseOffset : start);
+        yield* this.#addPlaceholders(repaired, { from: gap.from, to });
+      }
+      if (copy.kind === "found") {
+        for (const { baseOffset, nextOffset, partitionLeaderEpoch: epoch } of batches(copy.batches)) {
+          if (epoch !== epochs.epochAt(nextOffset - 1)) {
+            this.#epochs.push({ from: baseOffset, to: nextOffset, epoch });
+          }
+        }
+        yield* this.#append(repaired, copy.batches);
+      } else if (copy.kind === "lost") {
+        yield* this.#addPlaceholders(repaired, { from, to: copy.to });
+      }
+      if (copy.kind !== "unknown") {
+        this.#noteRange({ from, to: copy.to }, copy.kind === "found" ? copy.origin : null);
+      }
+      from = copy.to;
+    }
+  }
+
+  /** One for each leader epoch, so that followers learn the same epochs, as far as the offsets of a segment reach. */
+  *#addPlaceholders(repaired: Segment, range: OffsetRange): Steps<void> {
+    const { epochs } = this.#log;
+    const end = Math.min(range.to, repaired.baseOffset + MAX_RELATIVE_OFFSET);
+    for (let { from } = range; from < end;) {
+      const to = Math.min(
+        end,
+        epochs.entries.find(({ startOffset }) => startOffset > from)?.startOffset ?? end,
+      );
+      yield* this.#append(repaired, placeholderFor({ from, to }, epochs.epochAt(from)));
+      from = to;
+    }
+  }
+
+  #noteRange({ from, to }: OffsetRange, origin: string | null): void {
+    const last = this.#filled.at(-1);
+    const isJoined = last?.to === from && last.origin === origin;
+    this.#filled.push({ from: isJoined ? this.#filled.pop()!.from : from, to, origin });
+  }
+
+  *#append(repaired: Segment, bytes: Uint8Array): Steps<void> {
+    if (bytes.length > 0) repaired.write(bytes);
+    this.#unsyncedBytes += bytes.length;
+    if (this.#unsyncedBytes < UNSYNCED_BYTES) return;
+    this.#unsyncedBytes = 0;
+    yield repaired.withFile((file) => file.sync());
+  }
+
+  /** The new segment is in the log. */
+  async #noteFilled(): Promise<void> {
+    const log = this.#log;
+    const { integrity } = log;
+    if (log.truncations !== this.#truncations) return;
+    integrity.repairs++;
+    for (const one of this.#epochs) log.correctEpoch(one);
+    for (const { origin, ...range } of this.#filled) {
+      integrity.remove(range, "missing");
+      integrity.add({ ...range, kind: "repaired" });
+      if (origin === null) log.noteLost(range);
+      else this.#report("repaired", `copied ${rangeText(range)} from ${origin}`);
+    }
+    // The rest of a range that begins before the log does.
+    integrity.onDeleted(log.logStartOffset);
+    await log.saveInventory();
+  }
+
+  #report(kind: "damaged" | "repaired", message: string): void {
+    this.#log.context.report({ kind, log: this.#log.name, message });
+  }
+}

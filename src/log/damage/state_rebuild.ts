@@ -1,0 +1,58 @@
+/**
+ * Ends a repair: rebuilds the state of producers and the indexes of aborted transactions, which may have been derived
+ * while batches were missing. No snapshot is written during that time, so the existing ones are right.
+ */
+
+import type { Steps } from "../../core/steps.ts";
+import { LEADER_EPOCH_CHECKPOINT } from "../file_names.ts";
+import type { LogParts } from "../log_parts.ts";
+import type { PartitionLog } from "../partition_log.ts";
+import { join } from "../paths.ts";
+import { ProducerState } from "../producers/producer_state.ts";
+import { rebuildProducers, snapshotsIn } from "../recovery/producer_replay.ts";
+import type { Segment } from "../segment.ts";
+import { TxnIndex } from "../txn_index.ts";
+
+/** Nothing may be appended meanwhile. Throws DiskError. */
+export function* rebuildState(log: PartitionLog, { producers, epochs, state }: LogParts): Steps<void> {
+  const { context, directory, integrity, logEndOffset } = log;
+  const repaired = integrity.ranges.filter(({ kind }) => kind === "repaired");
+  const segments = log.segments.list;
+  const snapshots = snapshotsIn(context, directory).filter((offset) => offset <= logEndOffset);
+  const newest = snapshots.at(-1) ?? 0;
+  /** Replays from the last snapshot before `unknown`, and gives these segments new indexes. */
+  function* replay(into: ProducerState, unknown: readonly Segment[], to: number): Steps<void> {
+    const before = unknown.map(({ abortedTxns }) => abortedTxns);
+    for (const segment of unknown) segment.abortedTxns = null;
+    try {
+      yield* rebuildProducers(context, directory, { producers: into, snapshots, segments, to });
+    } catch (error) {
+      for (const [index, segment] of unknown.entries()) segment.abortedTxns = before[index]!;
+      throw error;
+    }
+  }
+  const changed = segments.filter((segment) => log.endOf(segment) > newest);
+  // A lost marker must still hide the records of its transaction, so entries from before the damage stay.
+  for (const segment of segments) {
+    const span = { from: segment.baseOffset, to: log.endOf(segment) };
+    if (span.to > newest || integrity.within(span, "repaired").length === 0) continue;
+    const known = segment.abortedTxns?.entries ?? [];
+    yield* replay(new ProducerState(), [segment], span.to);
+    const markers = new Set(known.map(({ lastOffset }) => lastOffset));
+    const added = segment.abortedTxns!.entries.filter(({ lastOffset }) => !markers.has(lastOffset));
+    segment.abortedTxns = TxnIndex.of([...known, ...added].sort((a, b) => a.lastOffset - b.lastOffset));
+    if (added.length > 0 && !segment.deleted) yield segment.replaceAbortedTxns();
+  }
+  const rebuilt = new ProducerState();
+  yield* replay(rebuilt, changed, logEndOffset);
+  producers.succeed(rebuilt);
+  for (const segment of changed) if (segment.sealed && !segment.deleted) yield segment.replaceAbortedTxns();
+  state.clean = false;
+  state.firstDirtyOffset = Math.min(state.firstDirtyOffset, repaired[0]?.from ?? Infinity);
+  if (epochs.isUnsaved()) {
+    epochs.noteSaved();
+    yield context.disk.writeFileAtomic(join(directory, LEADER_EPOCH_CHECKPOINT), epochs.encode());
+  }
+  yield context.disk.syncDirectory(directory);
+  for (const range of repaired) integrity.remove(range, "repaired");
+}

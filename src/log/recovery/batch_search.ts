@@ -1,0 +1,65 @@
+/** Finds the next sound batch behind damage in a segment's file, where lengths cannot be trusted. */
+
+import { type Steps, waitFor } from "../../core/steps.ts";
+import type { DiskFile } from "../../platform/disk.ts";
+import { BATCH_HEADER_BYTES, BatchView, checkFrame, MAGIC_AT } from "../../records/batch.ts";
+
+const WINDOW_BYTES = 256 * 1024;
+const MAGIC = 2;
+/** Records may be made to look like headers, and each candidate costs a checksum. */
+const MAX_CANDIDATES = 1000;
+
+export interface BatchSearch {
+  /** Where the damaged batch begins. */
+  readonly damagedAt: number;
+  /** The search begins here, which is before the damage when the length of the batch before is not verified. */
+  readonly from: number;
+  /** The size of the file. */
+  readonly to: number;
+  /** Whether a batch may have these offsets. */
+  readonly fits: (batch: BatchView) => boolean;
+  /** Takes only the batch that continues the offsets of the damaged one: a torn write may contain any bytes. */
+  readonly mustContinue: boolean;
+  /** Whether the checksum of the batch at a position holds. */
+  readonly isSound: (position: number) => Steps<boolean>;
+}
+
+/** The position of the next sound batch; null when there is none. Throws DiskError. */
+export function* findNextBatch(file: Pick<DiskFile, "read">, search: BatchSearch): Steps<number | null> {
+  const { damagedAt, to, fits, isSound } = search;
+  const damaged = yield* headerAt(file, damagedAt);
+  if (damaged === null && search.mustContinue) return null;
+  const continues = (batch: BatchView) => batch.baseOffset === damaged?.nextOffset;
+  // Its length is usually right, and then batches inside its records are not taken for those of the log.
+  if (damaged !== null && checkFrame(damaged.bytes, 0, to - damagedAt) === null) {
+    const position = damagedAt + damaged.sizeBytes;
+    const next = yield* headerAt(file, position);
+    if (next !== null && continues(next) && fits(next) && (yield* isSound(position))) return position;
+  }
+  const window = new Uint8Array(WINDOW_BYTES + BATCH_HEADER_BYTES);
+  let candidates = 0;
+  for (let start = search.from; start < to; start += WINDOW_BYTES) {
+    const length = yield* waitFor(file.read(window.subarray(0, Math.min(window.length, to - start)), start));
+    const last = Math.min(WINDOW_BYTES - 1, length - BATCH_HEADER_BYTES);
+    if (last < 0) break;
+    for (let at = nextMagic(window, 0); at <= last; at = nextMagic(window, at + 1)) {
+      const batch = new BatchView(window, at);
+      if (!fits(batch) || search.mustContinue && !continues(batch)) continue;
+      if (checkFrame(window, at, to - start) !== null) continue;
+      if (yield* isSound(start + at)) return start + at;
+      if (++candidates === MAX_CANDIDATES) return null;
+    }
+  }
+  return null;
+}
+
+/** The first position from `from` on at which a batch would have the right magic; Infinity for none. */
+function nextMagic(window: Uint8Array, from: number): number {
+  const at = window.indexOf(MAGIC, from + MAGIC_AT);
+  return at < 0 ? Infinity : at - MAGIC_AT;
+}
+
+function* headerAt(file: Pick<DiskFile, "read">, position: number): Steps<BatchView | null> {
+  const header = new Uint8Array(BATCH_HEADER_BYTES);
+  return (yield* waitFor(file.read(header, position))) < header.length ? null : new BatchView(header);
+}

@@ -1,0 +1,114 @@
+/** The segments in the directory of a log that is being opened, compared with its inventory. */
+
+import { messageOf } from "../../core/errors.ts";
+import { readIfPresent } from "../checkpoint_file.ts";
+import type { Holdings } from "../damage/inventory.ts";
+import { checkInventory, type FoundFiles, type InventoryFindings } from "../damage/inventory_check.ts";
+import {
+  CLEANED_SUFFIX,
+  DELETED_SUFFIX,
+  LOG_SUFFIX,
+  OFFSET_INDEX_SUFFIX,
+  offsetName,
+  offsetOfName,
+  TXN_INDEX_SUFFIX,
+} from "../file_names.ts";
+import type { LogContext } from "../log_context.ts";
+import { createSegment } from "../log_segments.ts";
+import { baseName, join } from "../paths.ts";
+import { UNREAD } from "../roll_policy.ts";
+import { Segment } from "../segment.ts";
+
+/** The files of a log. */
+export class FoundSegments {
+  /** Ascending. */
+  readonly list: Segment[] = [];
+  readonly names: readonly string[];
+  readonly #context: LogContext;
+  readonly #directory: string;
+  /** The paths of deleted segments. They are the record of that decision until the inventory is. */
+  readonly #deleted: string[] = [];
+
+  /** Removes what a crash has left half done. Throws DiskError. */
+  constructor(context: LogContext, directory: string, names: readonly string[]) {
+    this.#context = context;
+    this.#directory = directory;
+    this.names = names;
+    const { disk } = context;
+    const known = new Set(names);
+    for (const name of names) {
+      const path = join(directory, name);
+      const baseOffset = offsetOfName(name, LOG_SUFFIX);
+      if (baseOffset !== null) this.list.push(this.#segmentAt(baseOffset, disk.fileSize(path), known));
+      else if (name.endsWith(LOG_SUFFIX + DELETED_SUFFIX)) this.#deleted.push(path);
+      else if ([DELETED_SUFFIX, CLEANED_SUFFIX, ".tmp"].some((suffix) => name.endsWith(suffix))) {
+        disk.remove(path);
+      }
+    }
+    this.list.sort((a, b) => a.baseOffset - b.baseOffset);
+    const last = this.list.at(-1);
+    // When the last one was begun is not written anywhere; it was not after it was last written.
+    if (last !== undefined) {
+      last.createdMs -= Math.max(0, context.clock.wallMs() - disk.modifiedMs(last.path(LOG_SUFFIX)));
+    }
+  }
+
+  /** The content of a file beside the segments; null when it is missing, or damaged, which is reported. */
+  readSmallFile<T>(name: string, decode: (bytes: Uint8Array) => T): T | null {
+    const bytes = readIfPresent(this.#context.disk, join(this.#directory, name));
+    if (bytes === null) return null;
+    try {
+      return decode(bytes);
+    } catch (error) {
+      this.#reportRebuilt(`ignored ${name} in ${this.#directory}: ${messageOf(error)}`);
+      return null;
+    }
+  }
+
+  /** Compares the files with the inventory, and adds an empty segment for each missing one. Throws DiskError. */
+  compare(holdings: Holdings, facts: Omit<FoundFiles, "names" | "sizeOf">): InventoryFindings {
+    const sizes = new Map(
+      this.list.map(({ baseOffset, sizeBytes }) => [offsetName(baseOffset) + LOG_SUFFIX, sizeBytes]),
+    );
+    const sizeOf = (name: string) =>
+      sizes.get(name) ?? this.#context.disk.fileSize(join(this.#directory, name));
+    const findings = checkInventory(holdings, { ...facts, names: this.names, sizeOf });
+    for (const baseOffset of findings.absent) {
+      const segment = createSegment(this.#context, this.#directory, baseOffset);
+      segment.seal();
+      if (this.names.includes(offsetName(baseOffset) + TXN_INDEX_SUFFIX)) this.#loadAbortedTxns(segment);
+      this.list.push(segment);
+    }
+    this.list.sort((a, b) => a.baseOffset - b.baseOffset);
+    return findings;
+  }
+
+  /** Throws DiskError. */
+  removeDeleted(): void {
+    for (const path of this.#deleted) this.#context.disk.remove(path);
+  }
+
+  #segmentAt(baseOffset: number, sizeBytes: number, names: ReadonlySet<string>): Segment {
+    const { disk, pool, clock } = this.#context;
+    const state = { baseOffset, sizeBytes, createdMs: clock.monotonicMs() };
+    const segment = new Segment({ disk, pool, clock, directory: this.#directory }, state);
+    segment.sealed = true;
+    segment.firstTimestamp = UNREAD;
+    segment.maxTimestamp = NaN;
+    // Somebody has removed the indexes to have them built again, as Kafka does: this one may have been among them.
+    if (!names.has(offsetName(baseOffset) + OFFSET_INDEX_SUFFIX)) segment.abortedTxns = null;
+    if (names.has(offsetName(baseOffset) + TXN_INDEX_SUFFIX)) this.#loadAbortedTxns(segment);
+    return segment;
+  }
+
+  #loadAbortedTxns(segment: Segment): void {
+    segment.loadAbortedTxns();
+    if (segment.abortedTxns === null) {
+      this.#reportRebuilt(`builds ${segment.path(TXN_INDEX_SUFFIX)} anew: it is damaged or empty`);
+    }
+  }
+
+  #reportRebuilt(message: string): void {
+    this.#context.report({ kind: "rebuilt", log: baseName(this.#directory), message });
+  }
+}

@@ -1,0 +1,68 @@
+/** Which replica's batches may fill a gap, and when records count as lost. */
+
+import assert from "node:assert/strict";
+import { findCopy } from "../../../src/broker/repair/copy_source.ts";
+import { commonEnd, type ReplicaAnswer } from "../../../src/broker/repair/other_replicas.ts";
+import { nodeId } from "../../../src/core/ids.ts";
+import { placeholderFor } from "../../../src/log/damage/placeholder.ts";
+import { batchAt } from "../../harness/log_world.ts";
+import { replicaOn, stateOf } from "../../harness/replica.ts";
+
+const range = { from: 2, to: 4 };
+
+/** What replica 1 finds for offsets 2 and 3 of epoch 5, when replicas 2 and 3 answer like this. */
+async function found(leader: number, answers: readonly (Partial<ReplicaAnswer> | null)[]) {
+  const { partition, log } = await replicaOn(1, {
+    ...stateOf({ replicas: [1, 2, 3] }),
+    leader: nodeId(leader),
+  });
+  log.appendAsFollower(batchAt([0, 9, 5]));
+  const whole = {
+    logStartOffset: 0,
+    logEndOffset: 10,
+    highWatermark: 10,
+    missingTo: -1,
+    batches: new Uint8Array(0),
+  };
+  const { kind, to } = await findCopy(
+    {
+      of: () => [nodeId(2), nodeId(3)],
+      ask: (_, id) => {
+        const answer = answers[id - 2]!;
+        return Promise.resolve(answer && { ...whole, id, epochs: [{ epoch: 5, startOffset: 0 }], ...answer });
+      },
+    },
+    partition,
+    range,
+  );
+  return `${kind} ${to}`;
+}
+
+const damaged = { missingTo: 4 };
+
+Deno.test("a copy comes from any replica, also behind one that is damaged or down", async () => {
+  assert.equal(await found(1, [damaged, { batches: batchAt([2, 3, 5]) }]), "found 4");
+  assert.equal(await found(2, [null, { batches: batchAt([2, 2, 5]) }]), "found 3");
+});
+
+Deno.test("the records of another leader at the same offsets are no copy", async () => {
+  const other = { epochs: [{ epoch: 4, startOffset: 0 }], batches: batchAt([2, 3, 4]) };
+  assert.equal(await found(1, [other, damaged]), "lost 4");
+});
+
+Deno.test("only the leader gives records up, after every replica has answered, and only as far as all lack them", async () => {
+  assert.equal(await found(1, [damaged, null]), "unknown 4");
+  assert.equal(await found(2, [damaged, damaged]), "unknown 4");
+  assert.equal(await found(1, [damaged, { missingTo: 3 }]), "lost 3");
+  assert.equal(await found(2, [{ batches: placeholderFor(range, 5) }, null]), "lost 4");
+});
+
+Deno.test("two logs are the same up to where their last common epoch ends in either", () => {
+  const history = (logEndOffset: number, ...entries: [number, number][]) => ({
+    logEndOffset,
+    epochs: entries.map(([epoch, startOffset]) => ({ epoch, startOffset })),
+  });
+  assert.equal(commonEnd(history(30, [1, 0], [3, 20]), history(25, [1, 0], [2, 15])), 15);
+  assert.equal(commonEnd(history(30, [1, 0], [3, 20]), history(25, [1, 0], [3, 20])), 25);
+  assert.equal(commonEnd(history(10, [1, 0]), history(25, [1, 12])), 0);
+});

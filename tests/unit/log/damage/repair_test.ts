@@ -1,0 +1,118 @@
+/** A log notices what it lacks, and a repair puts copies in its place. */
+
+import assert from "node:assert/strict";
+import type { Copy, CopySource } from "../../../../src/log/damage/segment_repair.ts";
+import { repairSegments } from "../../../../src/log/damage/segment_repair.ts";
+import { INVENTORY, offsetPath, SEGMENT_FILE_SUFFIXES } from "../../../../src/log/file_names.ts";
+import type { PartitionLog } from "../../../../src/log/partition_log.ts";
+import { abortedTransactions } from "../../../../src/log/producers/aborted_transactions.ts";
+import { txnMarkerBatch } from "../../../../src/records/txn_marker.ts";
+import { CrashDisk } from "../../../harness/crash_disk.ts";
+import { appended, appendValues, batchOf, openTinyLog, readAll } from "../../../harness/log_world.ts";
+
+const DIRECTORY = "/data/t-0";
+
+/** A closed log of several segments, with an aborted transaction that ends in the second one. */
+async function closedLog() {
+  const disk = new CrashDisk();
+  const { log } = await openTinyLog(disk, { isRepairable: true });
+  const producer = { producerId: 7, producerEpoch: 0 };
+  appended(
+    log.append(batchOf(["aborted"], { ...producer, baseSequence: 0, isTransactional: true }), {
+      leaderEpoch: 0,
+    }),
+  );
+  appendValues(log, 16);
+  const abort = txnMarkerBatch({ ...producer, coordinatorEpoch: 0, committed: false, timestamp: 1000 });
+  appended(log.append(abort, { leaderEpoch: 0, origin: "coordinator" }));
+  appendValues(log, 30);
+  const all = await readAll(log);
+  const bases = log.segments.list.map(({ baseOffset }) => baseOffset);
+  assert.equal(await log.close(), true);
+  const { logEndOffset: recoveryPoint } = log;
+  const reopen = (options: Parameters<typeof openTinyLog>[1] = {}) =>
+    openTinyLog(disk, { isRepairable: true, cleanShutdown: true, recoveryPoint, ...options });
+  const source: CopySource = ({ from }) => {
+    const { view, nextOffset } = all.find(({ baseOffset }) => baseOffset === from)!;
+    return Promise.resolve({ kind: "found", to: nextOffset, batches: view, origin: "the test" });
+  };
+  const remove = (baseOffset: number) => {
+    for (const suffix of [...SEGMENT_FILE_SUFFIXES, ".snapshot"]) {
+      disk.remove(offsetPath(DIRECTORY, baseOffset, suffix));
+    }
+  };
+  return { disk, all, bases, reopen, source, remove };
+}
+
+const answer = (kind: "lost" | "unknown"): CopySource => ({ to }) => Promise.resolve<Copy>({ kind, to });
+const rangesOf = ({ integrity }: PartitionLog) => integrity.ranges.filter(({ kind }) => kind !== "repaired");
+
+Deno.test("a missing segment is refused, and comes back with its aborted transactions", async () => {
+  const { all, bases, reopen, source, remove } = await closedLog();
+  const [, from, to] = bases as [number, number, number];
+  remove(from);
+  const { log } = await reopen();
+  const options = { upTo: log.logEndOffset, minOneBatch: true };
+  assert.equal(log.read(from, 1000, options).kind, "corrupt-message");
+  assert.equal(await log.offsetForTimestamp(2000), "storage-error");
+  await repairSegments(log, answer("unknown"));
+  assert.deepEqual(rangesOf(log), [{ kind: "missing", from, to }]);
+  await repairSegments(log, source);
+  await log.finishRepair();
+  assert.equal(log.damage, null);
+  assert.deepEqual((await readAll(log)).map(({ view }) => view), all.map(({ view }) => view));
+  await log.close();
+  const again = await reopen();
+  assert.deepEqual(again.events, []);
+  const aborted = abortedTransactions(again.log, 0, { endOffset: 1 });
+  assert.deepEqual(aborted.map(({ firstOffset, lastOffset }) => [firstOffset, lastOffset]), [[0, 17]]);
+});
+
+Deno.test("a kill after a segment was found missing does not hide the gap", async () => {
+  const { disk, bases, reopen, remove } = await closedLog();
+  remove(bases[0]!);
+  await repairSegments((await reopen()).log, answer("unknown"));
+  const { log } = await openTinyLog(disk.afterKill(), { isRepairable: true, isAllWritten: true });
+  assert.deepEqual([log.logStartOffset, rangesOf(log)], [0, [{ kind: "missing", from: 0, to: bases[1] }]]);
+});
+
+Deno.test("only the batch with a wrong length is given up, not those behind it", async () => {
+  const { disk, all, bases, reopen } = await closedLog();
+  const from = bases[2]!;
+  disk.open(offsetPath(DIRECTORY, from, ".log")).write(Uint8Array.of(1), 9);
+  const { log } = await reopen();
+  await assert.rejects(readAll(log), /corrupt-message/);
+  await repairSegments(log, answer("lost"));
+  assert.deepEqual(rangesOf(log), [{ kind: "lost", from, to: from + 1 }]);
+  const withRecords = (await readAll(log)).filter(({ recordsCount }) => recordsCount > 0);
+  assert.equal(withRecords.length, all.length - 1);
+});
+
+Deno.test("segments that were deleted on purpose are no damage, however the process ends", async () => {
+  const { disk, bases, reopen } = await closedLog();
+  const { log } = await reopen();
+  log.raiseLogStartOffset(bases[2]!);
+  // No checkpoint has the new log start offset.
+  const again = await openTinyLog(disk.afterKill(), { isRepairable: true, isAllWritten: true });
+  assert.deepEqual([again.log.logStartOffset, again.log.damage], [bases[2], null]);
+});
+
+Deno.test("an inventory that Kafka has left behind is not believed", async () => {
+  const { disk, bases, reopen, remove } = await closedLog();
+  const stale = disk.readFile(`${DIRECTORY}/${INVENTORY}`);
+  const { log } = await reopen({ isRepairable: false });
+  appendValues(log, 30);
+  await log.close();
+  remove(bases[0]!);
+  assert.deepEqual(disk.readFile(`${DIRECTORY}/${INVENTORY}`), stale);
+  const again = await reopen({ recoveryPoint: log.logEndOffset });
+  assert.deepEqual([again.log.logStartOffset, again.log.damage], [bases[1], null]);
+});
+
+Deno.test("a log that ends before its recovery point is short, and its broker cannot prove that it is whole", async () => {
+  const { disk, all, bases, reopen } = await closedLog();
+  disk.open(offsetPath(DIRECTORY, bases.at(-1)!, ".log")).truncate(0);
+  let losses = 0;
+  const { log } = await reopen({ onLoss: () => losses++ });
+  assert.deepEqual([log.isShort, log.integrity.expectedEnd, losses > 0], [true, all.length, true]);
+});
