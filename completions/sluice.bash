@@ -78,7 +78,7 @@ _sluice() {
   fi
   case $last:${typed[1]} in
     1:*) words="broker controller topic produce consume group schema config user transaction acl quota cluster certificate log stream bench doctor context demo help completions --help --version" ;;
-    2:topic) words="create list describe alter delete trim --help" ;;
+    2:topic) words="create list describe alter delete trim accept-loss --help" ;;
     2:group) words="list describe reset delete export import --help" ;;
     2:schema) words="list show register check compatibility mode delete export import --help" ;;
     2:config) words="list get set --help" ;;
@@ -244,6 +244,23 @@ __sluice_words() {
         -o | --output) words="table json" ;;
         *) case $cur in
           -*) words="--before --partition -b --bootstrap --timeout --config --command-config --set --ca --user --password-file --cert -o --output --heads -h --help" ;;
+          *) names=$(__sluice_names topic) ;;
+        esac ;;
+      esac ;;
+    "topic accept-loss")
+      case $prev in
+        --partition) : ;;
+        -b | --bootstrap) : ;;
+        --timeout) : ;;
+        --config | --command-config) : ;;
+        --set) : ;;
+        --ca) : ;;
+        --user) : ;;
+        --password-file) : ;;
+        --cert) : ;;
+        -o | --output) words="table json" ;;
+        *) case $cur in
+          -*) words="--partition -b --bootstrap --timeout --config --command-config --set --ca --user --password-file --cert -o --output --heads -h --help" ;;
           *) names=$(__sluice_names topic) ;;
         esac ;;
       esac ;;
@@ -1279,7 +1296,7 @@ __sluice_words() {
       case $prev in
         *) case $cur in
           -*) words="-h --help" ;;
-          *) words="broker controller topic produce consume group schema config user transaction acl quota cluster certificate log stream bench doctor context demo help completions clients scripting consumer-groups retention testing running clustering sizing remote-storage buckets security monitoring backup upgrading troubleshooting migrating exactly-once streams rest schema-registry limits configs metrics" ;;
+          *) words="broker controller topic produce consume group schema config user transaction acl quota cluster certificate log stream bench doctor context demo help completions clients scripting consumer-groups retention testing running clustering sizing remote-storage buckets security monitoring damage backup upgrading troubleshooting migrating exactly-once streams rest schema-registry limits configs metrics" ;;
         esac ;;
       esac ;;
     "completions "*)

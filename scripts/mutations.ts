@@ -3,6 +3,7 @@
 import type { FaultKind } from "../src/simulation/faults/fault_kinds.ts";
 import type { ClientChoice } from "../src/simulation/workload.ts";
 import { clusterMutations } from "./cluster_mutations.ts";
+import { damageMutations } from "./damage_mutations.ts";
 import { streamMutations } from "./stream_mutations.ts";
 import { tierMutations } from "./tier_mutations.ts";
 import { transactionMutations } from "./transaction_mutations.ts";
@@ -78,14 +79,14 @@ const disks: readonly Mutation[] = [
   {
     name: "let the recovery skip checksums",
     in: "recoverSegment",
-    find: "checkCrc: !options.isAllWritten",
-    replace: "checkCrc: false",
+    find: "checkCrc: true });",
+    replace: "checkCrc: false });",
   },
   {
     name: "trust the files after a crash",
     in: "loadLog",
-    find: "const { directory, config } = options;",
-    replace: "options = { ...options, cleanShutdown: true }; const { directory, config } = options;",
+    find: "const { directory } = options;",
+    replace: "options = { ...options, cleanShutdown: true }; const { directory } = options;",
   },
   {
     name: "leave the marker of a clean shutdown",
@@ -135,7 +136,7 @@ const disks: readonly Mutation[] = [
   },
   {
     name: "lose the producers at a restart",
-    in: "openFound",
+    in: "assemble",
     find: "const log = new PartitionLog(",
     replace: "producers.clear(); const log = new PartitionLog(",
   },
@@ -444,6 +445,7 @@ export const mutations: readonly Mutation[] = [
   ...groups,
   ...replicas.map((mutation) => ({ nodes: "3..5", ...mutation })),
   ...clusterMutations,
+  ...damageMutations,
   ...transactionMutations,
   ...streamMutations,
   ...tierMutations,

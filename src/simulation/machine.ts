@@ -42,8 +42,8 @@ export class Machine {
   readonly clock: MachineClock;
   readonly medium: Medium;
   readonly faults: DiskFaults;
-  /** Whether bits of the disk have flipped: nothing may be told from its files any more. */
-  isRotten = false;
+  /** Whether a fault has ever damaged its files, which explains errors in the log of its node. */
+  wasDamaged = false;
   readonly #scheduler: Scheduler;
   readonly #fabric: Fabric;
   readonly #prng: Prng;

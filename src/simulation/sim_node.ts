@@ -96,7 +96,7 @@ export class SimNode {
     this.machine.faults.errors = 0;
     this.#state = "starting";
     this.starts++;
-    const isExplained = () => this.machine.hasDiskTrouble || this.machine.isRotten;
+    const isExplained = () => this.machine.hasDiskTrouble || this.machine.wasDamaged;
     const logger = new SimLogger(this.#world, life, isExplained);
     Node.start({
       platform,

@@ -18,6 +18,7 @@ import type { SimCluster } from "./cluster/sim_cluster.ts";
 import { FaultInjector } from "./faults/fault_injector.ts";
 import {
   clusterKinds,
+  damageKinds,
   type FaultKind,
   faultKinds,
   nodeKinds,
@@ -120,7 +121,7 @@ class Run {
     const plan = drawCluster(this.#prng.fork(), nodes, options.tiered);
     const usual = [
       ...nodeKinds,
-      ...(nodes === 1 ? [] : clusterKinds),
+      ...(nodes === 1 ? [] : [...clusterKinds, ...damageKinds]),
       ...(plan.isTiered ? [...storeKinds, ...objectKinds] : []),
     ];
     const shares = nodes === 1 ? [0.2, 0.4, 0.7] : [0.12, 0.25, 0.5];
@@ -206,7 +207,8 @@ class Run {
       injector.startLater(node, this.#prng.below(this.#seconds * 1000));
     }
     const leaver = this.cluster.nodes.at(-1)!;
-    if (this.cluster.mayShrink && this.#prng.chance(0.3)) this.#hasLeft = this.#workload.takeOut(leaver);
+    const mayLeave = this.cluster.mayShrink && this.#workload.context.movesReplicas;
+    if (mayLeave && this.#prng.chance(0.3)) this.#hasLeft = this.#workload.takeOut(leaver);
     await this.#world.runFor(this.#seconds * 1e6);
     if (this.#world.findings.first !== null) return;
     this.#world.scheduler.note("run", "heals");
@@ -220,6 +222,7 @@ class Run {
     await this.#world.runFor(Math.max(0, ...pauses.map((untilUs) => untilUs - this.#world.scheduler.nowUs)));
     await this.#await("a node can be removed", this.#hasLeft);
     await this.#awaitStart();
+    await this.#awaitRepairs();
     await this.#awaitSync();
     this.#workload.onHealed();
     await this.#awaitClients("clients get on");
@@ -235,7 +238,7 @@ class Run {
     if (this.#world.findings.first !== null) return;
     this.#world.scheduler.note("run", "goes on without", node.machine.host);
     const how = this.#prng.pick(["process", "power"] as const);
-    node.crash(this.cluster.nodes.some(({ machine }) => machine.isRotten) ? "process" : how);
+    node.crash(this.cluster.damage.isEmpty ? how : "process");
     this.#workload.onShorthanded();
     await this.#awaitClients("clients get on without a node");
     // One that leaves the cluster may have been started because it was given a replica.
@@ -243,6 +246,10 @@ class Run {
     await this.#awaitStart();
     await this.#awaitSync();
     this.#workload.onHealed();
+  }
+
+  #awaitRepairs(): Promise<void> {
+    return this.#awaitNone("damage is found and repaired", () => this.cluster.damage.unrepaired);
   }
 
   async #awaitSync(): Promise<void> {
@@ -267,6 +274,7 @@ class Run {
       done = true;
     });
     await this.#await("all logs can be read", () => done);
+    await this.#awaitRepairs();
     await this.#awaitNone("replicas are level", () => unlevelReplicas(this.cluster));
     const unlike = unlikeEpochs(this.cluster);
     this.#world.findings.require(
@@ -290,7 +298,12 @@ class Run {
       await this.#await("a node stops", () => node.state === "down", () => node.machine.host);
     }
     const { topics } = this.#workload.context;
-    for (const node of nodes) checkFiles(this.#world, node, (topic) => topics.mayCompact(topic));
+    for (const node of nodes) {
+      checkFiles(this.#world, node, {
+        compacts: (topic) => topics.mayCompact(topic),
+        isFlipped: (file) => this.cluster.damage.isFlipped(file),
+      });
+    }
   }
 }
 

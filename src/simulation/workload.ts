@@ -18,7 +18,7 @@ import { CommittedConsumer } from "./clients/transactions/committed_consumer.ts"
 import { TxnLoop } from "./clients/transactions/txn_loop.ts";
 import { TxnProducer } from "./clients/transactions/txn_producer.ts";
 import { checkTransactions, type TransactionalTopics } from "./checks/check_transactions.ts";
-import { type FaultKind, latecomers } from "./faults/fault_kinds.ts";
+import { damageKinds, type FaultKind, latecomers } from "./faults/fault_kinds.ts";
 import type { SimCluster } from "./cluster/sim_cluster.ts";
 import { type KnownTopic, type TopicKind, TRANSACTIONAL } from "./model/topic_catalog.ts";
 import { Transactions } from "./model/transactions.ts";
@@ -69,6 +69,8 @@ export class Workload {
       context.pace = prng.pick([1, 2, 6]);
     }
     context.reusesNames = isAlone || !kinds.some((kind) => latecomers.has(kind));
+    // A move would remove a replica whose copy another one needs without knowing it yet.
+    context.movesReplicas = !kinds.some((kind) => damageKinds.includes(kind));
     context.topics.mayComeBack = !context.reusesNames;
     this.#platforms = CLIENT_HOSTS.map((each) => world.addMachine(each).boot().platform);
     this.#admin = new Admin(this.clientOptions("admin"));

@@ -33,13 +33,13 @@ Deno.test("a stream program counts each record once, whatever happens to it and 
   for (const nodes of [1, 3]) await passes({ seed: nodes, seconds: 8, nodes, clients: "streams" });
 });
 
-Deno.test("what a disk has spoiled is neither served nor spread, and fetched anew", async () => {
+Deno.test("damage is neither served nor spread, and is repaired from any replica", async () => {
   for (let seed = 1; seed <= 4; seed++) {
     await passes({
       seed,
       seconds: 8,
       nodes: 3,
-      exactly: ["bit-rot", "restart", "cut-leader", "kill-leader"],
+      exactly: ["bit-rot", "lost-file", "restart", "cut-leader", "kill-leader"],
     });
   }
 });

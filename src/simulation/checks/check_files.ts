@@ -1,20 +1,30 @@
 /** Checks the files of a stopped node: every segment must contain complete, valid batches without gaps. */
 
 import { BatchCursor, verifyBatch } from "../../records/batch.ts";
+import type { FileContent } from "../disk/file_content.ts";
 import type { SimNode } from "../sim_node.ts";
 import type { World } from "../world.ts";
 
 const LOG_FILE = /^(.*)\/(\d{20})\.log$/;
 
-/** Checks the segments of all logs on a node's disk; `compacts` returns whether a topic may have gaps. */
-export function checkFiles(world: World, node: SimNode, compacts: (topic: string) => boolean): void {
-  if (node.machine.isRotten) return;
+/** The facts that explain what would otherwise be wrong with a file. */
+export interface FileExcuses {
+  /** Whether a topic may have gaps. */
+  readonly compacts: (topic: string) => boolean;
+  /** Whether the last segment of a log has a flipped bit that nothing has read. */
+  readonly isFlipped: (file: FileContent) => boolean;
+}
+
+/** Checks the segments of all logs on a node's disk. */
+export function checkFiles(world: World, node: SimNode, { compacts, isFlipped }: FileExcuses): void {
   /** Where the next segment of each directory must begin. */
   const next = new Map<string, number>();
   for (const [path, file] of node.machine.medium.root.files("")) {
     const match = LOG_FILE.exec(path);
-    if (match === null || match[1]!.endsWith("-delete")) continue;
+    if (match === null || match[1]!.endsWith("-delete") || isFlipped(file)) continue;
     const [, directory, digits] = match;
+    // Nobody repairs a log that was set aside.
+    if (directory!.endsWith("-stray") && node.machine.wasDamaged) continue;
     const baseOffset = Number(digits);
     const wanted = next.get(directory!) ?? baseOffset;
     const mayHaveGaps = compacts(/([^/]+)-\d+(\.\w+-stray)?$/.exec(directory!)?.[1] ?? "");

@@ -146,7 +146,7 @@ export class ClusterWatch {
 
   #lookAt(node: SimNode): void {
     const { parts, machine } = node;
-    if (parts === null || !this.#seen.has(node) || machine.isRotten) return;
+    if (parts === null || !this.#seen.has(node)) return;
     const topics = this.#cluster.newestImage?.topics.byId;
     this.#compare(node, `/data/${METADATA_LOG}`, { name: METADATA_LOG, log: parts.quorum, isDurable: true });
     for (const partition of node.partitions) {
@@ -155,6 +155,12 @@ export class ClusterWatch {
       // While a log is being cut its offsets need not fit together.
       if (log.isBusy) continue;
       this.#checkBounds(partition, machine.host);
+      this.#checkLosses(partition, machine.host);
+      if (this.#cluster.damage.has(node, partition)) {
+        // Its files are compared from their beginning once it is repaired.
+        this.#seen.get(node)!.delete(name);
+        continue;
+      }
       this.#minIsr.look(partition, machine.host);
       const { isDurable, expires, compacts } = this.#clients.topics.promiseOf(topic, topicId);
       if (!expires) this.#tier.look(partition, this.#clients.askedBelow(topic, index), machine.host);
@@ -215,10 +221,11 @@ export class ClusterWatch {
       if (replica.index !== index || !isr.includes(plan.id)) continue;
       // A process that was killed has lost nothing that it had acknowledged.
       const hasLost = node.unclean === "power" && !this.#cluster.hasRecovered(node);
-      const mayLack = hasLost || replica.isCutting || replica.log.offline !== null;
+      const mayLack = hasLost || replica.isCutting || replica.log.offline !== null || replica.log.isShort ||
+        replica.awaitsEndCheck;
       if (mayLack) continue;
       const { logEndOffset } = replica.log;
-      const committed = Math.max(leader.highWatermark, machine.isRotten ? 0 : known);
+      const committed = Math.max(leader.highWatermark, known);
       this.#world.findings.require(
         logEndOffset >= committed,
         "who is in sync has what is committed",
@@ -235,6 +242,17 @@ export class ClusterWatch {
       this.#names.set(partition, name = `${partition.topic}-${partition.index} ${partition.topicId}`);
     }
     return name;
+  }
+
+  /** No fault takes the last copy of a committed batch. */
+  #checkLosses(partition: Partition, host: string): void {
+    const committed = { from: 0, to: this.#logs.get(this.#nameOf(partition))?.end ?? 0 };
+    const [lost] = partition.log.integrity.within(committed, "lost");
+    this.#world.findings.require(
+      lost === undefined,
+      "a record with a good copy is not given up",
+      () => `${partition.log.name} on ${host}: ${lost?.from} to ${lost?.to}`,
+    );
   }
 
   #checkBounds(

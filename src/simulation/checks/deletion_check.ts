@@ -35,7 +35,7 @@ export class DeletionCheck {
     if (this.#since.ends !== this.#cluster.now().ends) return;
     const isr: readonly number[] = state.isr;
     for (const { plan, partitions, machine } of this.#cluster.nodes) {
-      if (!isr.includes(plan.id) || machine.isRotten) continue;
+      if (!isr.includes(plan.id)) continue;
       const replica = partitions.find((one) => one.topicId === topicId && one.index === index);
       if (replica === undefined || replica.isCutting || replica.log.offline !== null) continue;
       const { topic, log: { logStartOffset } } = replica;

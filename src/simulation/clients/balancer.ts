@@ -33,7 +33,7 @@ export class Balancer extends SessionClient {
     if (topics.length === 0) return;
     const topic = prng.pick(topics);
     const dice = prng.next();
-    if (dice < 0.4) await this.#reassign(topic);
+    if (dice < 0.4) await (context.movesReplicas ? this.#reassign(topic) : this.#elect(topic));
     else if (dice < 0.5) await this.#alter(topic, null);
     else if (dice < 0.7) await this.#elect(topic);
     else if (dice < 0.85 && topic.name.startsWith(PASSING) && topic.partitions < MAX_PARTITIONS) {

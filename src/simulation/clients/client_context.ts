@@ -24,6 +24,8 @@ export class ClientContext {
    * a delayed DeleteTopics could delete the new topic.
    */
   reusesNames = true;
+  /** Whether replicas move to other brokers. */
+  movesReplicas = true;
   /** How many times slower than usual clients work: with less to do between them, more faults fit in a second. */
   pace = 1;
   phase: Phase = "faults";

@@ -16,6 +16,7 @@ import type { SimNode } from "../sim_node.ts";
 import type { Bucket } from "../store/bucket.ts";
 import type { World } from "../world.ts";
 import type { ClusterPlan } from "./cluster_plan.ts";
+import { DamageLedger } from "./damage_ledger.ts";
 
 const OFFSETS_TOPIC = "__consumer_offsets";
 
@@ -33,6 +34,9 @@ export class SimCluster {
   readonly loses: Losses;
   /** The object store that all nodes share; null where there is none. */
   readonly bucket: Bucket | null;
+  readonly damage = new DamageLedger(({ node, topicId, index }) =>
+    this.partition(topicId, index)?.replicas.some((id) => id === node.plan.id) === true
+  );
   readonly #world: World;
   /** Whose last start could not prove that it had everything, until they are in sync again. */
   readonly #unproven = new Set<SimNode>();
@@ -188,17 +192,22 @@ export class SimCluster {
    * everything, and so can one that stops, unless its disk failed it: then it counts as one that may lack something.
    */
   mayEnd(node: SimNode, how: Death): boolean {
-    if (!this.#standsRot(node, how)) return false;
     return (how === "process" && this.#hasProof(node)) || this.#isSpare(node);
   }
 
   /** Whether the disk of a node may fail now: that may cost it what proves that it has everything. */
   mayFail(node: SimNode): boolean {
-    return this.#standsRot(node, "process") && this.#isSpare(node);
+    return this.#isSpare(node);
+  }
+
+  /** Whether files may be damaged now: no node has lost, or may soon lose, the other copies. */
+  get mayBeDamaged(): boolean {
+    return this.staying.every((node) => !this.#isAtRisk(node));
   }
 
   /** Whether others have what a node loses. */
   #isSpare(node: SimNode): boolean {
+    if (!this.damage.isEmpty) return false;
     return this.loses.together || this.staying.every((each) => each === node || !this.#isAtRisk(each));
   }
 
@@ -219,17 +228,6 @@ export class SimCluster {
       const [epoch] = new TextDecoder().decode(note.view()).split(" ");
       return [registered.epoch, registered.inheritedEpoch].some((each) => String(each) === epoch);
     });
-  }
-
-  /**
-   * A node whose disk is bad loses what lies behind a flipped bit when it recovers, and no other may lose anything as
-   * well: it ends only while all others have everything.
-   */
-  #standsRot(node: SimNode, how: Death): boolean {
-    const rotten = this.nodes.find(({ machine }) => machine.isRotten);
-    if (rotten === undefined) return true;
-    if (node !== rotten) return how === "process" && this.#isInSync(rotten);
-    return this.isWhole && this.staying.every((each) => each === node || this.hasRecovered(each));
   }
 
   /** Whether the controllers know the process of a node that runs now. */

@@ -3,7 +3,7 @@
 import type { Prng } from "../../core/prng.ts";
 import { DiskError } from "../../platform/disk.ts";
 import type { Life } from "../life.ts";
-import { Directory, type Entry } from "./directory.ts";
+import { changeNames, Directory, type Entry } from "./directory.ts";
 import { FileContent } from "./file_content.ts";
 
 /** Where a path leads. */
@@ -71,6 +71,23 @@ export class Medium {
 
   unlock(directory: Directory, holder: Life): void {
     if (this.#locks.get(directory) === holder) this.#locks.delete(directory);
+  }
+
+  /** Cuts a file durably, as somebody else than the node does. */
+  cutFile(file: FileContent, size: number): void {
+    this.usedBytes -= file.size - size;
+    file.truncate(size);
+    file.sync(file.changeCount);
+  }
+
+  /** Removes a file or a directory in the same way. */
+  removeEntry(parent: Directory, name: string): void {
+    const entry = parent.get(name)!;
+    for (const [, file] of entry instanceof Directory ? entry.files("") : [[name, entry] as const]) {
+      this.usedBytes -= file.size;
+    }
+    changeNames([parent, name, null]);
+    parent.sync(parent.changeCount);
   }
 
   /** A new disk is put in the place of this one. */

@@ -9,8 +9,8 @@ import { type Link, type LinkConduct, soundLink } from "../network/link.ts";
 import type { ScheduledEvent } from "../scheduler.ts";
 import type { NodeState, SimNode } from "../sim_node.ts";
 import { type Promised, promises, type World } from "../world.ts";
-import { BitRot } from "./bit_rot.ts";
 import { ClusterFaults } from "./cluster_faults.ts";
+import { DamageFaults } from "./damage_faults.ts";
 import { type FaultKind, faultKinds, meanIntervalMs, type StoreKind } from "./fault_kinds.ts";
 import { MessageFaults } from "./message_faults.ts";
 import { loseObjects } from "./missing_objects.ts";
@@ -30,7 +30,7 @@ export class FaultInjector {
   readonly #ofClusters: ClusterFaults;
   readonly #ofMessages: MessageFaults;
   readonly #ofCopies: RestoredCopies;
-  readonly #ofBits: BitRot;
+  readonly #ofFiles: DamageFaults;
   #haste = 1;
   #over = false;
 
@@ -40,8 +40,8 @@ export class FaultInjector {
     this.#nodes = cluster.nodes;
     this.#prngs = new Map(faultKinds.map((kind) => [kind, prng.fork()]));
     this.#ofClusters = new ClusterFaults(world, cluster, this);
-    this.#ofBits = new BitRot(world, cluster);
     this.#ofCopies = new RestoredCopies(world, cluster, this);
+    this.#ofFiles = new DamageFaults(world, cluster, this);
     this.#ofMessages = new MessageFaults(world, cluster, this);
   }
 
@@ -120,11 +120,12 @@ export class FaultInjector {
     "leader-after-leader": (_, prng) => this.#ofClusters.leaderAfterLeader(prng),
     "relapse": (node, prng) => this.#ofClusters.relapse(node, prng),
     "election-race": (_, prng) => this.#ofClusters.electionRace(prng),
-    "bit-rot": (_, prng) => this.#ofBits.strike(prng),
     "restored-node": (node, prng) => this.#ofCopies.restoreNode(node, prng),
     "restored-cluster": (_, prng) => this.#ofCopies.restoreCluster(prng),
     "other-history": (_, prng) => this.#ofCopies.addOtherHistory(prng),
     "missing-objects": (_, prng) => loseObjects(this.#cluster, prng),
+    "bit-rot": (node, prng) => this.#ofFiles.flipBit(node, prng),
+    "lost-file": (node, prng) => this.#ofFiles.loseFile(node, prng),
     "rivals": (_, prng) => this.#ofMessages.rivals(prng),
     "late-request": (node, prng) => this.#ofMessages.lateRequest(node, prng),
     "lost-answer": (node, prng) => this.#ofMessages.lostAnswer(node, prng),
@@ -206,7 +207,6 @@ export class FaultInjector {
   /** Stops a node in the usual way and starts it again. */
   restart(node: SimNode, onStarted: () => void = () => {}): void {
     if (node.state !== "up") return;
-    if (node.machine.isRotten && !this.#cluster.mayEnd(node, "process")) return onStarted();
     node.stop();
     this.#startAfter("stopping", node, onStarted);
   }

@@ -38,8 +38,8 @@ const ofClusters = {
   "lost-datagrams": 4000,
 };
 
-/** Faults that happen only on request. */
-const rare = { "bit-rot": 3000 };
+/** The faults that damage the files of replicas in a cluster. */
+const ofFiles = { "bit-rot": 700, "lost-file": 3000 };
 
 /** The faults of the object store that the nodes of some clusters share. */
 const ofStores = {
@@ -56,7 +56,7 @@ const ofStores = {
 /** The faults of the objects in that store. */
 const ofObjects = { "missing-objects": 1500, "other-history": 6000, "restored-cluster": 7000 };
 
-export const meanIntervalMs = { ...ofNodes, ...ofClusters, ...rare, ...ofStores, ...ofObjects } as const;
+export const meanIntervalMs = { ...ofNodes, ...ofClusters, ...ofFiles, ...ofStores, ...ofObjects } as const;
 
 /** A kind of fault. */
 export type FaultKind = keyof typeof meanIntervalMs;
@@ -65,6 +65,7 @@ export type StoreKind = keyof typeof ofStores;
 export const faultKinds = Object.keys(meanIntervalMs) as readonly FaultKind[];
 export const nodeKinds = Object.keys(ofNodes) as readonly FaultKind[];
 export const clusterKinds = Object.keys(ofClusters) as readonly FaultKind[];
+export const damageKinds = Object.keys(ofFiles) as readonly FaultKind[];
 export const storeKinds = Object.keys(ofStores) as readonly StoreKind[];
 export const objectKinds = Object.keys(ofObjects) as readonly FaultKind[];
 
