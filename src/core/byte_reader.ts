@@ -153,10 +153,13 @@ export class ByteReader {
   /** A zigzag varint of at most 64 bits. */
   readVarlong(): Long {
     const from = this.position;
-    let value = 0;
-    for (let shift = 0; shift < 49; shift += 7) {
+    // Most fit in one byte, and integer arithmetic is faster.
+    const first = this.readUint8();
+    if (first < 128) return (first >>> 1) ^ -(first & 1);
+    let value = first & 127;
+    for (let factor = 128; factor < 2 ** 49; factor *= 128) {
       const byte = this.readUint8();
-      value += (byte & 127) * 2 ** shift;
+      value += (byte & 127) * factor;
       if (byte < 128) return value % 2 === 0 ? value / 2 : -(value + 1) / 2;
     }
     this.position = from;

@@ -184,13 +184,12 @@ export class ReadableRecords<Found extends FoundSchema = FoundSchema> {
     );
     const pending: Pending<Found>[] = [];
     records.forEach((held, record) => {
-      for (const part of PARTS) {
-        const [bytes, chosen, data] = [
-          held[part],
-          readAs[part],
-          named[part === "key" ? 0 : 1]![record] ?? null,
-        ];
+      for (let at = 0; at < PARTS.length; at++) {
+        const part = PARTS[at]!;
+        const bytes = held[part];
         if (bytes === null) continue;
+        const chosen = readAs[part];
+        const data = named[at]![record] ?? null;
         if (typeof chosen === "string") put(held, part, { schema: null, ...readPlain(chosen, bytes) });
         else if (chosen !== undefined) {
           for (const one of readingsOf(chosen, bytes, data)) {

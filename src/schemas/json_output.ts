@@ -3,6 +3,7 @@
  * the JSON has the same value and is safe to print.
  */
 
+import { ByteReader } from "../core/byte_reader.ts";
 import { ByteWriter } from "../core/byte_writer.ts";
 import { messageOf } from "../core/errors.ts";
 import type { Long } from "../core/long.ts";
@@ -26,18 +27,14 @@ export class JsonOutput extends ByteWriter {
   readonly path = new Path();
   /** For {@link decodeValue} all 64-bit integers are numbers, or marked as bigints. Nobody reads the JSON of a check. */
   purpose: "text" | "value" | "check" = "text";
-  readonly #maxBytes: number;
+  /** The largest JSON of one key or value. */
+  maxBytes = MAX_JSON_BYTES;
   #limit = 0;
   #remark: Remark | null = null;
 
-  constructor(maxBytes = MAX_JSON_BYTES) {
-    super();
-    this.#maxBytes = maxBytes;
-  }
-
   /** Appends the JSON of `data`, and returns the most serious remark. Throws {@link SchemaError}. */
-  append(schema: Pick<Schema, "writeJson">, data: Uint8Array): Remark | null {
-    this.#limit = this.position + this.#maxBytes;
+  append(schema: Pick<Schema, "writeJson">, data: ByteReader): Remark | null {
+    this.#limit = this.position + this.maxBytes;
     this.#remark = null;
     this.path.clear();
     try {
@@ -45,7 +42,9 @@ export class JsonOutput extends ByteWriter {
       this.#checkSize();
       return this.#remark;
     } catch (error) {
-      throw error instanceof SchemaError ? error : new SchemaError(this.path.describe(messageOf(error)));
+      // The reader counts from the beginning of its buffer, which may have other records.
+      const reason = messageOf(error).replace(/ (?:ending )?at \d+:/, ":");
+      throw error instanceof SchemaError ? error : new SchemaError(this.path.describe(reason));
     }
   }
 
@@ -56,7 +55,7 @@ export class JsonOutput extends ByteWriter {
   }
 
   #checkSize(): void {
-    if (this.position > this.#limit) this.path.fail(`its JSON is larger than ${this.#maxBytes} bytes`);
+    if (this.position > this.#limit) this.path.fail(`its JSON is larger than ${this.maxBytes} bytes`);
   }
 
   remark(reason: string, { isBreach } = { isBreach: true }): void {
@@ -114,7 +113,7 @@ export function decodeText(
   data: Uint8Array,
   output = new JsonOutput(),
 ): string {
-  const remark = output.append(schema, data);
+  const remark = output.append(schema, new ByteReader(data));
   if (remark?.isBreach) throw new SchemaError(remark.text);
   return output.textFrom(0);
 }

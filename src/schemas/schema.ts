@@ -1,5 +1,6 @@
 /** The interface of schemas of all types, for the registry, the tools and the broker. */
 
+import type { ByteReader } from "../core/byte_reader.ts";
 import type { JsonOutput } from "./json_output.ts";
 import type { EditTags } from "./tags.ts";
 
@@ -70,7 +71,7 @@ export interface Schema {
   /** Decodes a record's data, which follow the schema id, to JSON text. Throws {@link SchemaError}. */
   decode(data: Uint8Array): string;
   /** The same for `JsonOutput.append`, as far as the data can be shown. */
-  writeJson(data: Uint8Array, output: JsonOutput): void;
+  writeJson(data: ByteReader, output: JsonOutput): void;
   /** The data of a record, without the schema id in front. Throws {@link SchemaError}. */
   encode(json: string): Uint8Array;
   /**

@@ -46,7 +46,8 @@ export class RecordOutput {
   /** Null when only bytes are printed. */
   readonly #readable: ReadableRecords | null;
   #readAs: Partial<Record<RecordPart, ReadAs | undefined>> = {};
-  readonly #waiting = new ByteWriter(OUTPUT_BYTES);
+  #waiting = new ByteWriter(OUTPUT_BYTES);
+  #spare: ByteWriter | null = null;
   readonly #told = new Set<string>();
   /** How many records may still be printed. */
   #left: number;
@@ -146,10 +147,13 @@ export class RecordOutput {
 
   async flush(): Promise<void> {
     if (this.#waiting.position === 0) return;
-    // An interrupted `take` may still print.
-    const bytes = this.#waiting.toBytes();
-    this.#waiting.reset();
-    await this.#context.process.stdout.write(bytes);
+    // An interrupted `take` may print while this is written.
+    const full = this.#waiting;
+    this.#waiting = this.#spare ?? new ByteWriter(OUTPUT_BYTES);
+    this.#spare = null;
+    await this.#context.process.stdout.write(full.written);
+    full.reset();
+    this.#spare = full;
   }
 
   /** A running {@link take} ends soon. */

@@ -2,7 +2,7 @@
 
 import { ruleSetOf } from "../../registry/data_contract.ts";
 import type { Metadata, Rule, RuleSet } from "../../registry/records.ts";
-import type { EntityTags } from "../../schemas/tags.ts";
+import type { EntityTags } from "../../registry/fence/tag_edits.ts";
 import {
   type Fields,
   flagIn,

@@ -220,7 +220,11 @@ export class Fence {
     const { JobRunner } = await import("./job_runner.ts");
     const nowMs = () => platform.clock.monotonicMs();
     const runner = new JobRunner({ parserOf: parts.parserOf ?? parserOf, nowMs, place: new Int32Array(1) });
-    return { run: (head, body) => runner.run({ head, body: concatenate(body) }), stop: () => {} };
+    const run: Helper["run"] = async (job, parts) => {
+      const { head, body } = await runner.run({ head: job, body: concatenate(parts) });
+      return { head, body: body.slice() };
+    };
+    return { run, stop: () => {} };
   }
 
   #remove(seat: Seat): void {

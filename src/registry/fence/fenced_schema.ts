@@ -1,7 +1,7 @@
 /** A schema whose parsed form is behind the fence. Its methods throw `SchemaError`, and `RegistryError` without a helper. */
 
 import { type Incompatibility, SchemaError, type SchemaSource } from "../../schemas/schema.ts";
-import type { EntityTags, TagEdit } from "../../schemas/tags.ts";
+import type { EntityTags, TagEdit } from "./tag_edits.ts";
 import type { Fence } from "./fence.ts";
 import type { Form, SchemaFacts, Task } from "./messages.ts";
 

@@ -22,6 +22,8 @@ import {
 
 /** Larger parts are written piece by piece, because a runtime may copy what it cannot write at once. */
 const PIECE_BYTES = 1024 * 1024;
+/** A smaller message is written at once. */
+const JOINED_BYTES = 16 * 1024;
 /** How much of the end of a helper's standard error is kept, in characters. */
 const KEPT_LENGTH = 2_000;
 
@@ -74,7 +76,7 @@ export class HelperProcess implements Helper {
   async run(job: Job, body: readonly Uint8Array[]): Promise<Message<Reply>> {
     const bodyBytes = sum(body.map(({ length }) => length));
     const parts = [startOfMessage(job, bodyBytes), ...body];
-    for (const part of bodyBytes < PIECE_BYTES ? [concatenate(parts)] : parts) {
+    for (const part of bodyBytes < JOINED_BYTES ? [concatenate(parts)] : parts) {
       for (let at = 0; at < part.length; at += PIECE_BYTES) {
         await this.#child.write(part.subarray(at, at + PIECE_BYTES));
       }

@@ -5,8 +5,8 @@ import { messageOf } from "../../core/errors.ts";
 import { decodeUtf8, encodeUtf8 } from "../../core/utf8.ts";
 import { JsonOutput } from "../../schemas/json_output.ts";
 import type { ParserOf } from "../../schemas/parse.ts";
-import { type Schema, SchemaError, type SchemaSource } from "../../schemas/schema.ts";
-import { tagsIn, withEditedTags } from "../../schemas/tags.ts";
+import { MAX_JSON_BYTES, type Schema, SchemaError, type SchemaSource } from "../../schemas/schema.ts";
+import { tagsIn, withEditedTags } from "./tag_edits.ts";
 import { dataEncoderOf } from "../../schemas/wire_format.ts";
 import type { Job, Message, Problem, Problems, RecordTask, Reply, Task } from "./messages.ts";
 
@@ -28,16 +28,18 @@ export interface RunnerParts {
 }
 
 /** Writes the result for one item. Throws when there is none. */
-type Work = (data: Uint8Array, output: JsonOutput) => Problem | null;
+type Work = (data: ByteReader, output: JsonOutput) => Problem | null;
 
 export class JobRunner {
   readonly #parts: RunnerParts;
   readonly #schemas = new Map<number, SchemaSource | Schema>();
+  #output = new JsonOutput();
 
   constructor(parts: RunnerParts) {
     this.#parts = parts;
   }
 
+  /** The body of the reply is valid until the next job. */
   async run({ head: job, body }: Message<Job>): Promise<Message<Reply>> {
     this.#parts.place[0] = -1;
     if (job.forgets) this.#schemas.clear();
@@ -68,15 +70,18 @@ export class JobRunner {
   #onRecords(task: RecordTask, schemas: readonly Schema[], body: Uint8Array): Message<Reply> {
     const { nowMs, place } = this.#parts;
     const works = schemas.map((schema, index) => workOf(task, schema, index));
-    const items = new ByteReader(body);
-    const output = new JsonOutput(task.kind === "decode" ? task.maxJsonBytes : undefined);
-    if (task.kind === "inspect") output.purpose = "check";
+    const [items, data] = [new ByteReader(body), new ByteReader(body)];
+    // New memory costs more than decoding does.
+    const output = this.#output = this.#output.capacity > 4 * TURN_BYTES ? new JsonOutput() : this.#output;
+    output.reset();
+    output.maxBytes = task.kind === "decode" ? task.maxJsonBytes : MAX_JSON_BYTES;
+    output.purpose = task.kind === "inspect" ? "check" : "text";
     const problems: Problems[number][] = [];
     const endMs = nowMs() + TURN_MS;
     for (let index = 0; items.remaining > 0; index++) {
       place[0] = index;
       const work = works[items.readInt32()]!;
-      const data = items.readView(items.readInt32());
+      data.restart(body, items.take(items.readInt32()), items.position);
       const start = output.position;
       output.writeInt32(0);
       try {
@@ -126,15 +131,16 @@ function workOf(task: RecordTask, schema: Schema, index: number): Work {
   if (task.kind === "encode") {
     const encode = dataEncoderOf(schema, task.messages[index] ?? undefined);
     return (json, output) => {
-      output.writeRaw(encode(decodeUtf8(json, 0, json.length)));
+      output.writeRaw(encode(decodeUtf8(json.bytes, json.position, json.end)));
       return null;
     };
   }
   return (data, output) => {
     const start = output.position;
+    const bytes = data.bytes.subarray(data.position, data.end);
     const problem = task.checksData ? decode(data, output) : null;
     output.position = start;
-    output.writeRaw(encodeUtf8(`${schema.recordNameIn?.(data) ?? schema.recordName}`));
+    output.writeRaw(encodeUtf8(`${schema.recordNameIn?.(bytes) ?? schema.recordName}`));
     return problem;
   };
 }

@@ -4,7 +4,7 @@ import { decodeUtf8, encodeUtf8 } from "../../core/utf8.ts";
 import { VERSION } from "../../core/version.ts";
 import type { InputStream } from "../../platform/process.ts";
 import type { Schema, SchemaSource } from "../../schemas/schema.ts";
-import type { TagEdit } from "../../schemas/tags.ts";
+import type { TagEdit } from "./tag_edits.ts";
 
 /** The first line of a helper. An upgrade may have replaced the program since the process started. */
 export const GREETING = `sluice ${VERSION} schema helper 1\n`;

@@ -48,7 +48,7 @@ export async function* outcomesOf(
           party,
         );
         // Slow items are not sent again and again.
-        size = Math.min(JOB_ITEMS, 4 * outcomes.length);
+        size = Math.min(JOB_ITEMS, 2 * outcomes.length);
       } catch (error) {
         if (error instanceof HelperError && task.kind === "decode") {
           // A reader still gets the bytes.
@@ -68,7 +68,7 @@ export async function* outcomesOf(
 /** The outcomes of the first items; at least one. */
 async function runJob(items: readonly Item[], task: ItemTask, party: string): Promise<Outcome[]> {
   const kinds: Item[] = [];
-  const writer = new ByteWriter();
+  const writer = new ByteWriter(Math.min(JOB_BYTES, items.length * (items[0]!.bytes.length + 32)));
   const large: Uint8Array[] = [];
   for (const item of items) {
     const { schema, bytes, message } = item;

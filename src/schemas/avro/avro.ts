@@ -2,6 +2,7 @@
 
 import { messageOf } from "../../core/errors.ts";
 import { parseExact } from "../../core/exact_json.ts";
+import type { ByteReader } from "../../core/byte_reader.ts";
 import { decodeText, type JsonOutput } from "../json_output.ts";
 import { type Incompatibility, type ParseSchema, type Schema, SchemaError } from "../schema.ts";
 import type { EditTags } from "../tags.ts";
@@ -71,7 +72,7 @@ class AvroSchema implements Schema {
     return decodeText(this, data);
   }
 
-  writeJson(data: Uint8Array, output: JsonOutput): void {
+  writeJson(data: ByteReader, output: JsonOutput): void {
     (this.#decode ??= decoderOf(this.#root))(data, output);
   }
 

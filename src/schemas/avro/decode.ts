@@ -3,10 +3,10 @@
  * longs beyond 2^53, and because writing JSON directly is faster than making values first (scripts/bench/schemas.ts).
  */
 
-import { ByteReader } from "../../core/byte_reader.ts";
+import type { ByteReader } from "../../core/byte_reader.ts";
 import { parseExact, printExact } from "../../core/exact_json.ts";
 import { latin1Of } from "../../core/text_file.ts";
-import { decodeUtf8, encodeUtf8 } from "../../core/utf8.ts";
+import { decodeUtf8 } from "../../core/utf8.ts";
 import type { JsonOutput } from "../json_output.ts";
 import { readableBytes, readableNumber } from "./logical.ts";
 import { shortestFloat } from "./scalars.ts";
@@ -23,15 +23,11 @@ import { isAlwaysPlain, isPlain } from "./unions.ts";
 /** Reads one value and writes its JSON. */
 type Copy = (reader: ByteReader, output: JsonOutput) => void;
 
-const COMMA = 0x2c;
-const scratch = new DataView(new ArrayBuffer(4));
-const scratch64 = new DataView(new ArrayBuffer(8));
+const scratch = new DataView(new ArrayBuffer(8));
 
-export function decoderOf(type: AvroType): (data: Uint8Array, output: JsonOutput) => void {
+export function decoderOf(type: AvroType): Copy {
   const copy = copierOf(type);
-  const reader = new ByteReader(new Uint8Array(0));
-  return (data, output) => {
-    reader.restart(data, 0, data.length);
+  return (reader, output) => {
     copy(reader, output);
     if (reader.remaining > 0) output.remark(`${reader.remaining} bytes follow that are none of the schema`);
   };
@@ -56,9 +52,9 @@ function copierOf(type: AvroType): Copy {
       };
     case "double":
       return (reader, output) => {
-        scratch64.setInt32(0, reader.readInt32());
-        scratch64.setInt32(4, reader.readInt32());
-        writeFloat(scratch64.getFloat64(0, true), output);
+        scratch.setInt32(0, reader.readInt32());
+        scratch.setInt32(4, reader.readInt32());
+        writeFloat(scratch.getFloat64(0, true), output);
       };
     case "bytes":
     case "fixed":
@@ -122,7 +118,7 @@ function itemsCopier(copy: Copy, { isMap }: { readonly isMap: boolean }): Copy {
     for (let count = reader.readVarlong(); count !== 0; count = reader.readVarlong()) {
       if (count < 0) readLength(reader, output);
       for (let left = Math.abs(Number(count)); left > 0; left--, index++) {
-        if (index > 0) output.writeUint8(COMMA);
+        if (index > 0) output.json(",");
         output.enter(isMap ? decodeUtf8(reader.bytes, copyString(reader, output), reader.position) : index);
         if (isMap) output.json(":");
         copy(reader, output);
@@ -136,16 +132,16 @@ function itemsCopier(copy: Copy, { isMap }: { readonly isMap: boolean }): Copy {
 /** Its fields are prepared with the first value, because they may refer to the record. */
 function recordCopier(type: RecordType): Copy {
   let fields:
-    | readonly { readonly name: string; readonly label: Uint8Array; readonly copy: Copy }[]
+    | readonly { readonly name: string; readonly label: string; readonly copy: Copy }[]
     | undefined;
   return (reader, output) => {
     fields ??= type.fields.map(({ name, type }, at) => ({
       name,
-      label: encodeUtf8(`${at === 0 ? "{" : ","}${JSON.stringify(name)}:`),
+      label: `${at === 0 ? "{" : ","}${JSON.stringify(name)}:`,
       copy: copierOf(type),
     }));
     for (const { name, label, copy } of fields) {
-      output.writeRaw(label);
+      output.json(label);
       output.enter(name);
       copy(reader, output);
       output.path.leave();

@@ -4,6 +4,7 @@ import { checkNesting, isFields, parseExact } from "../../core/exact_json.ts";
 import { messageOf } from "../../core/errors.ts";
 import { placeOfError } from "../../core/json_syntax.ts";
 import { textOf } from "../../core/utf8.ts";
+import type { ByteReader } from "../../core/byte_reader.ts";
 import { decodeText, type JsonOutput } from "../json_output.ts";
 import { type Incompatibility, type ParseSchema, type Schema, SchemaError } from "../schema.ts";
 import type { EditTags } from "../tags.ts";
@@ -71,8 +72,8 @@ class JsonSchema implements Schema {
     return decodeText(this, data);
   }
 
-  writeJson(data: Uint8Array, output: JsonOutput): void {
-    const text = textOf(data) ?? output.path.fail("the data is not UTF-8");
+  writeJson(data: ByteReader, output: JsonOutput): void {
+    const text = textOf(data.readView(data.remaining)) ?? output.path.fail("the data is not UTF-8");
     const problem = this.#problemOf(text);
     if (problem !== null) output.remark(problem);
     output.json(compactJson(text));

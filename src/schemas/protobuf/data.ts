@@ -17,12 +17,12 @@ import type { Decoder } from "./decode.ts";
 
 /** How many messages an error lists. */
 const MAX_NAMED = 20;
+const FIRST = [0];
 
 /** Writes the JSON of a record's message. */
-export function decodeData(file: DescFile, decoder: Decoder, data: Uint8Array, output: JsonOutput): void {
-  if (data[0] === 0) return decoder.decode(file.messages[0] ?? messageAt(file, [0]), data, 1, output);
-  const reader = new ByteReader(data);
-  decoder.decode(messageAt(file, readPath(reader)), data, reader.position, output);
+export function decodeData(file: DescFile, decoder: Decoder, data: ByteReader, output: JsonOutput): void {
+  const path = readPath(data);
+  decoder.decode(path === FIRST && file.messages[0] || messageAt(file, path), data, output);
 }
 
 /** The full name of the type that a message has. Throws {@link SchemaError}. */
@@ -86,9 +86,9 @@ function writePath(writer: ByteWriter, path: readonly number[]): void {
 }
 
 /** The indexes of a message and of those around it, outermost first. A single 0 means the first message. */
-function readPath(reader: ByteReader): number[] {
+function readPath(reader: ByteReader): readonly number[] {
   const count = reader.readVarint();
-  if (count === 0) return [0];
+  if (count === 0) return FIRST;
   if (count < 0 || count > reader.remaining) throw new SchemaError(`the path to its type has ${count} parts`);
   return Array.from({ length: count }, () => reader.readVarint());
 }

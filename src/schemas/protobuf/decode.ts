@@ -15,9 +15,9 @@ import {
 import { AnySchema, FeatureSet_FieldPresence as Presence, isWrapperDesc } from "@bufbuild/protobuf/wkt";
 
 import { toBase64 } from "../../core/base64.ts";
+import type { ByteReader } from "../../core/byte_reader.ts";
 import { concatenate } from "../../core/byte_writer.ts";
 import { messageOf } from "../../core/errors.ts";
-import { encodeUtf8 } from "../../core/utf8.ts";
 import type { JsonOutput } from "../json_output.ts";
 import { numberOf, type Span, spansOf, type WireField } from "./wire.ts";
 
@@ -32,7 +32,7 @@ interface Field extends WireField {
   readonly message: DescMessage | undefined;
   readonly enum: DescEnum | undefined;
   /** A comma, its name and a colon. */
-  readonly label: Uint8Array;
+  readonly label: string;
   /** For a map: the key and the value, by their numbers. */
   readonly entry: ReadonlyMap<number, Field> | null;
 }
@@ -72,7 +72,7 @@ function fieldOf(declared: DescField): Field {
       entry: null,
     },
     scalar: declared.enum === undefined ? declared.scalar : Scalar.INT32,
-    label: encodeUtf8(`,${JSON.stringify(declared.jsonName)}:`),
+    label: `,${JSON.stringify(declared.jsonName)}:`,
   };
   if (fieldKind !== "map") return field;
   const key = { ...field, number: 1, scalar: declared.mapKey, message: undefined, enum: undefined };
@@ -89,9 +89,9 @@ export class Decoder {
     this.#types = types;
   }
 
-  decode(type: DescMessage, data: Uint8Array, from: number, output: JsonOutput): void {
+  decode(type: DescMessage, { bytes, position, end }: ByteReader, output: JsonOutput): void {
     this.#output = output;
-    this.#message(type, data, from, data.length);
+    this.#message(type, bytes, position, end);
   }
 
   #message(type: DescMessage, data: Uint8Array, from: number, to: number): void {
@@ -116,7 +116,7 @@ export class Decoder {
         if (presence === Presence.LEGACY_REQUIRED) output.remark(`the required field ${jsonName} is missing`);
         continue;
       }
-      output.writeRaw(field.label);
+      output.json(field.label);
       output.enter(jsonName);
       if (field.isRepeated) this.#list(data, spans.slice(first, at));
       else if (field.entry !== null) this.#map(field.entry, data, spans.slice(first, at));

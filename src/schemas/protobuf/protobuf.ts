@@ -4,6 +4,7 @@ import { type Registry, toBinary } from "@bufbuild/protobuf";
 import { FileDescriptorProtoSchema } from "@bufbuild/protobuf/wkt";
 
 import { toBase64 } from "../../core/base64.ts";
+import type { ByteReader } from "../../core/byte_reader.ts";
 import { decodeText, type JsonOutput } from "../json_output.ts";
 import type { Incompatibility, ParseSchema, Schema } from "../schema.ts";
 import type { EditTags } from "../tags.ts";
@@ -73,7 +74,7 @@ class ProtobufSchema implements Schema {
     return decodeText(this, data);
   }
 
-  writeJson(data: Uint8Array, output: JsonOutput): void {
+  writeJson(data: ByteReader, output: JsonOutput): void {
     decodeData(this.#file.descriptor, this.#decoder ??= new Decoder(this.#allTypes()), data, output);
   }
 

@@ -31,10 +31,12 @@ export function spansOf<Field extends WireField>(
   output: JsonOutput,
 ): Span<Field>[] {
   let spans: Span<Field>[] = [];
-  let [isOrdered, last] = [true, 0];
+  let isOrdered = true;
+  let last = 0;
   for (let at = from; at < to;) {
     const tag = sizeAt(data, at);
-    const [number, type] = [tag >>> 3, tag & 7];
+    const number = tag >>> 3;
+    const type = tag & 7;
     if (number === 0) throw new DecodeError("a field has the number 0");
     const start = endOf(VARINT, data, at, to);
     at = endOf(type, data, start, to);

@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { Buffer } from "node:buffer";
 import { createFileRegistry, fromBinary, toJson } from "@bufbuild/protobuf";
 import { FileDescriptorProtoSchema } from "@bufbuild/protobuf/wkt";
+import { ByteReader } from "../../../../src/core/byte_reader.ts";
 import { decodeValue, JsonOutput } from "../../../../src/schemas/json_output.ts";
 import { builtInFiles } from "../../../../src/schemas/protobuf/built_in.ts";
 import fc from "fast-check";
@@ -190,7 +191,7 @@ Deno.test("a message is shown although one field has no JSON form, and stays val
     ] as const
   ) {
     assert.equal(schema.decode(fromHex(data)), json);
-    assert.match(new JsonOutput().append(schema, fromHex(data))?.text ?? "", remark);
+    assert.match(new JsonOutput().append(schema, new ByteReader(fromHex(data)))?.text ?? "", remark);
   }
 });
 
