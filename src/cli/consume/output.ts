@@ -136,7 +136,9 @@ export class RecordOutput {
       problem!.replace(/ is .*, but |[\da-f-]{36}|\d+/gs, "")
     }`;
     if (this.#told.size > MAX_TOLD || this.#told.has(kind)) return;
-    const hint = schema === null && json === null ? `; --${part}-as names a type` : "";
+    const hint = schema === null && json === null && this.#readAs[part] === undefined
+      ? `; --${part}-as names a type`
+      : "";
     const line = this.#told.add(kind).size > MAX_TOLD
       ? "further problems of records are not told; --format json has them all"
       : `${keyOf(place)} offset ${place.offset}: the ${part} ${

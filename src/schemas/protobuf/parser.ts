@@ -74,12 +74,13 @@ class Parser {
       tokens.expect(";");
     }
     while (!tokens.isNextKind("end")) {
+      const visibility = tokens.visibility();
       if (tokens.accept(";")) continue;
       else if (tokens.accept("import")) this.#import();
       else if (tokens.accept("package")) file.package = this.#endOf(tokens.path("the name of a package"));
       else if (tokens.accept("option")) options.push(this.#endOf(parseOption(tokens)));
-      else if (tokens.accept("message")) file.messageType.push(this.#message(0));
-      else if (tokens.accept("enum")) file.enumType.push(this.#enum());
+      else if (tokens.accept("message")) file.messageType.push(visibleAs(visibility, this.#message(0)));
+      else if (tokens.accept("enum")) file.enumType.push(visibleAs(visibility, this.#enum()));
       else if (tokens.accept("service")) file.service.push(this.#service());
       else if (tokens.accept("extend")) {
         this.#extend({ fields: file.extension, messages: file.messageType }, 0);
@@ -108,10 +109,11 @@ class Parser {
   }
 
   #import(): void {
-    const { dependency, publicDependency, weakDependency } = this.#file;
+    const { dependency, publicDependency, weakDependency, optionDependency } = this.#file;
+    const list = this.#tokens.accept("option") ? optionDependency : dependency;
     if (this.#tokens.accept("public")) publicDependency.push(dependency.length);
     else if (this.#tokens.accept("weak")) weakDependency.push(dependency.length);
-    dependency.push(this.#endOf(unescapeString(this.#tokens.string("the name of a file"))));
+    list.push(this.#endOf(unescapeString(this.#tokens.string("the name of a file"))));
   }
 
   /** Parses a message, after the word `message`. */
@@ -132,10 +134,12 @@ class Parser {
     const place = { fields: message.field, messages: [] as DescriptorProto[] };
     tokens.expect("{");
     while (!tokens.accept("}")) {
+      const visibility = tokens.visibility();
       if (tokens.accept(";")) continue;
       else if (tokens.accept("option")) options.push(this.#endOf(parseOption(tokens)));
-      else if (tokens.accept("message")) message.nestedType.push(this.#message(depth + 1));
-      else if (tokens.accept("enum")) message.enumType.push(this.#enum());
+      else if (tokens.accept("message")) {
+        message.nestedType.push(visibleAs(visibility, this.#message(depth + 1)));
+      } else if (tokens.accept("enum")) message.enumType.push(visibleAs(visibility, this.#enum()));
       else if (tokens.accept("extend")) {
         this.#extend({ fields: message.extension, messages: place.messages }, depth);
       } else if (tokens.accept("extensions")) this.#extensions(message);
@@ -292,4 +296,8 @@ function addPresence(message: DescriptorProto): void {
     taken.add(name);
     field.oneofIndex = message.oneofDecl.push(create(OneofDescriptorProtoSchema, { name })) - 1;
   }
+}
+
+function visibleAs<T extends object>(visibility: number, type: T): T {
+  return visibility === 0 ? type : Object.assign(type, { visibility });
 }

@@ -55,6 +55,7 @@ class Printer {
           ...imports("", (index) => !others.includes(index)),
           ...imports("weak ", (index) => weakDependency.includes(index)),
           ...imports("public ", (index) => publicDependency.includes(index)),
+          ...this.#file.optionDependency.map((name) => `import option "${escapeString(name)}";\n`),
         ],
         optionLines(this.#file),
         [...this.#messages(messageType, inline), ...this.#file.enumType.map(enumeration)],
@@ -65,7 +66,7 @@ class Printer {
 
   #messages(messages: readonly DescriptorProto[], inline: Inline): string[] {
     return messages.filter((message) => inline.get(message.name) !== message).map((message) =>
-      `message ${message.name} ${this.#body(message)}`
+      `${VISIBILITIES[message.visibility]}message ${message.name} ${this.#body(message)}`
     );
   }
 
@@ -122,6 +123,9 @@ class Printer {
   }
 }
 
+/** By the numbers of `SymbolVisibility`. */
+const VISIBILITIES = ["", "local ", "export "];
+
 /** Messages by name that are written where their field is. */
 type Inline = ReadonlyMap<string, DescriptorProto>;
 
@@ -160,7 +164,9 @@ function enumeration(type: EnumDescriptorProto): string {
   const values = type.value.map((value) =>
     `${value.name} = ${value.number}${optionList(optionTexts(value))};\n`
   );
-  return `enum ${type.name} ${block([[...reserved, ...optionLines(type), ...values]])}`;
+  return `${VISIBILITIES[type.visibility]}enum ${type.name} ${
+    block([[...reserved, ...optionLines(type), ...values]])
+  }`;
 }
 
 function service({ name, method: methods, options }: ServiceDescriptorProto): string {

@@ -1,5 +1,7 @@
 /** Cuts the text of a .proto file into tokens. */
 
+import { SymbolVisibility } from "@bufbuild/protobuf/wkt";
+
 import { SchemaError } from "../schema.ts";
 
 interface Token {
@@ -14,6 +16,7 @@ const MAX_PARTS = 100;
 /** How much of a token a message quotes, in characters. */
 const QUOTED_LENGTH = 100;
 const SPACE = /[\s\ufeff]*/y;
+const DECLARATION = /\s*(?:message|enum)\s+\w/y;
 const KINDS = [
   ["name", /[A-Za-z_]\w*/y],
   ["number", /0[xX][\da-fA-F]+|(?:\d+\.?\d*|\.\d+)(?:[eE][+-]?\d+)?/y],
@@ -45,6 +48,17 @@ export class Tokens {
     const isIt = this.isNext(text);
     if (isIt) this.#next = this.#read();
     return isIt;
+  }
+
+  /** Takes `export` or `local` in front of a declaration (edition 2024). Elsewhere these are names. */
+  visibility(): SymbolVisibility {
+    DECLARATION.lastIndex = this.#at;
+    if (!(this.isNext("export") || this.isNext("local")) || !DECLARATION.test(this.#text)) {
+      return SymbolVisibility.VISIBILITY_UNSET;
+    }
+    return this.take("name", "") === "local"
+      ? SymbolVisibility.VISIBILITY_LOCAL
+      : SymbolVisibility.VISIBILITY_EXPORT;
   }
 
   expect(text: string): void {

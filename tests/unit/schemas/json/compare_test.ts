@@ -293,3 +293,20 @@ Deno.test("descriptions name the place and both schemas", () => {
     description: "At '#/properties/a' the reader schema has another type than the writer schema",
   }]);
 });
+
+Deno.test("unevaluatedProperties closes an object, so that optional properties may be added and none may go", () => {
+  const closed = (...names: string[]) => {
+    const properties = Object.fromEntries(names.map((name) => [name, { type: "string" }]));
+    const schema = {
+      $schema: "https://json-schema.org/draft/2020-12/schema",
+      type: "object",
+      properties,
+      unevaluatedProperties: false,
+    };
+    return parseJsonSchema(JSON.stringify(schema), new Map());
+  };
+  assert.deepEqual(closed("a", "b").incompatibilitiesWith(closed("a")), []);
+  assert.deepEqual(closed("a").incompatibilitiesWith(closed("a", "b")).map(({ rule }) => rule), [
+    "PROPERTY_REMOVED_FROM_CLOSED_CONTENT_MODEL",
+  ]);
+});

@@ -241,3 +241,9 @@ extend .google.protobuf.MessageOptions {
   );
   assert.equal(parseProtobuf(shorter, NONE).serialized, schema.serialized);
 });
+
+Deno.test("edition 2024 keeps its imports for options, and the visibility of types", () => {
+  const text =
+    `edition = "2024"; import option "x.proto"; export message M { local x = 1; local enum E { A = 0; } } message local {}`;
+  assert.equal(canonicalOf(text).replace(/\s+/g, " ").trim(), text);
+});
