@@ -88,7 +88,7 @@ _sluice() {
     2:quota) words="list add remove --help" ;;
     2:cluster) words="status quorum reassign disks elect drain remove recover handover balance features upgrade log-level --help" ;;
     2:log) words="dump verify --help" ;;
-    2:stream) words="run test deploy list logs pause resume remove --help" ;;
+    2:stream) words="run test deploy query reset list logs pause resume remove --help" ;;
     2:context) words="list set use remove --help" ;;
     *) __sluice_words ;;
   esac
@@ -1083,8 +1083,11 @@ __sluice_words() {
     "stream run")
       case $prev in
         --application-id) : ;;
+        --state-dir) : ;;
         --guarantee) words="exactly-once at-least-once" ;;
         --dead-letter-topic) names=$(__sluice_names topic) ;;
+        --late-topic) names=$(__sluice_names topic) ;;
+        --idle-timeout) : ;;
         --commit-interval) : ;;
         --session-timeout) : ;;
         --standby-replicas) : ;;
@@ -1098,7 +1101,7 @@ __sluice_words() {
         --password-file) : ;;
         --cert) : ;;
         *) case $cur in
-          -*) words="--application-id --guarantee --dead-letter-topic --commit-interval --session-timeout --standby-replicas --registry -b --bootstrap --timeout --config --command-config --set --ca --user --password-file --cert -h --help" ;;
+          -*) words="--application-id --state-dir --guarantee --dead-letter-topic --late-topic --idle-timeout --accept-state-changes --commit-interval --session-timeout --standby-replicas --registry -b --bootstrap --timeout --config --command-config --set --ca --user --password-file --cert -h --help" ;;
           *) : ;;
         esac ;;
       esac ;;
@@ -1107,9 +1110,19 @@ __sluice_words() {
         -i | --input) : ;;
         --topic) names=$(__sluice_names topic) ;;
         --advance) : ;;
+        --idle-timeout) : ;;
+        --registry) : ;;
         --format) : ;;
+        -b | --bootstrap) : ;;
+        --timeout) : ;;
+        --config | --command-config) : ;;
+        --set) : ;;
+        --ca) : ;;
+        --user) : ;;
+        --password-file) : ;;
+        --cert) : ;;
         *) case $cur in
-          -*) words="-i --input --topic --advance --format -h --help" ;;
+          -*) words="-i --input --topic --advance --idle-timeout --registry --format -b --bootstrap --timeout --config --command-config --set --ca --user --password-file --cert -h --help" ;;
           *) : ;;
         esac ;;
       esac ;;
@@ -1118,6 +1131,8 @@ __sluice_words() {
         --name) : ;;
         --guarantee) words="exactly-once at-least-once" ;;
         --dead-letter-topic) names=$(__sluice_names topic) ;;
+        --late-topic) names=$(__sluice_names topic) ;;
+        --idle-timeout) : ;;
         --commit-interval) : ;;
         --session-timeout) : ;;
         --standby-replicas) : ;;
@@ -1131,7 +1146,45 @@ __sluice_words() {
         --password-file) : ;;
         --cert) : ;;
         *) case $cur in
-          -*) words="--name --guarantee --dead-letter-topic --commit-interval --session-timeout --standby-replicas --registry -b --bootstrap --timeout --config --command-config --set --ca --user --password-file --cert -h --help" ;;
+          -*) words="--name --guarantee --dead-letter-topic --late-topic --idle-timeout --accept-state-changes --commit-interval --session-timeout --standby-replicas --registry -b --bootstrap --timeout --config --command-config --set --ca --user --password-file --cert -h --help" ;;
+          *) : ;;
+        esac ;;
+      esac ;;
+    "stream query")
+      case $prev in
+        --from) : ;;
+        --to) : ;;
+        --since) : ;;
+        --until) : ;;
+        -n | --limit) : ;;
+        --wait) : ;;
+        -b | --bootstrap) : ;;
+        --timeout) : ;;
+        --config | --command-config) : ;;
+        --set) : ;;
+        --ca) : ;;
+        --user) : ;;
+        --password-file) : ;;
+        --cert) : ;;
+        -o | --output) words="table json" ;;
+        *) case $cur in
+          -*) words="--from --to --since --until -n --limit --wait -b --bootstrap --timeout --config --command-config --set --ca --user --password-file --cert -o --output --heads -h --help" ;;
+          *) : ;;
+        esac ;;
+      esac ;;
+    "stream reset")
+      case $prev in
+        --state-dir) : ;;
+        -b | --bootstrap) : ;;
+        --timeout) : ;;
+        --config | --command-config) : ;;
+        --set) : ;;
+        --ca) : ;;
+        --user) : ;;
+        --password-file) : ;;
+        --cert) : ;;
+        *) case $cur in
+          -*) words="--dry-run --state-dir -b --bootstrap --timeout --config --command-config --set --ca --user --password-file --cert -h --help" ;;
           *) : ;;
         esac ;;
       esac ;;
@@ -1296,7 +1349,7 @@ __sluice_words() {
       case $prev in
         *) case $cur in
           -*) words="-h --help" ;;
-          *) words="broker controller topic produce consume group schema config user transaction acl quota cluster certificate log stream bench doctor context demo help completions clients scripting consumer-groups retention testing running clustering sizing remote-storage buckets security monitoring damage backup upgrading troubleshooting migrating exactly-once streams rest schema-registry limits configs metrics" ;;
+          *) words="broker controller topic produce consume group schema config user transaction acl quota cluster certificate log stream bench doctor context demo help completions clients scripting consumer-groups retention testing running clustering sizing remote-storage buckets security monitoring damage backup upgrading troubleshooting migrating exactly-once streams stream-reference rest schema-registry limits configs metrics" ;;
         esac ;;
       esac ;;
     "completions "*)

@@ -78,6 +78,10 @@ const programChecks: readonly Check[] = [
     "scripts/generate_docs.ts",
     "--check",
   ]),
+  scriptCheck("stream declarations", "Run `deno run -A scripts/generate_stream_types.ts`.", [
+    "scripts/generate_stream_types.ts",
+    "--check",
+  ]),
   scriptCheck("completions", "Run `deno run -A scripts/generate_completions.ts`.", [
     "scripts/generate_completions.ts",
     "--check",

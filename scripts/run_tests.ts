@@ -58,10 +58,16 @@ interface RunOptions {
 
 /** One `deno test`. Types are checked by the gate, not here. */
 async function runOnce(args: readonly string[], options: RunOptions = {}): Promise<TestCounts> {
+  // Stream programs keep their stores there.
+  const XDG_STATE_HOME = Deno.makeTempDirSync({ prefix: "sluice-test-state-" });
   const child = new Deno.Command(Deno.execPath(), {
     args: ["test", "-A", "--no-check", "--preload=tests/harness/debugging.ts", ...args],
     cwd: root,
-    env: { NO_COLOR: "1", ...(options.binary === undefined ? {} : { SLUICE_BINARY: options.binary }) },
+    env: {
+      NO_COLOR: "1",
+      XDG_STATE_HOME,
+      ...(options.binary === undefined ? {} : { SLUICE_BINARY: options.binary }),
+    },
     stdout: "piped",
     stderr: "inherit",
   }).spawn();
@@ -82,6 +88,7 @@ async function runOnce(args: readonly string[], options: RunOptions = {}): Promi
   print();
   const { success } = await child.status;
   Deno.removeSignalListener("SIGTERM", stop);
+  Deno.removeSync(XDG_STATE_HOME, { recursive: true });
   const counts = parseSummary(tail) ?? NO_TESTS;
   // A file that cannot be loaded fails the run without failing a test.
   return success || counts.failed > 0 ? counts : { ...counts, failed: 1 };

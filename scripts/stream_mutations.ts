@@ -6,7 +6,7 @@ const runtime: readonly Mutation[] = [
   {
     name: "streams: begin with an empty store",
     in: "restoreStore",
-    find: "restore({ key, value, timestamp });",
+    find: "local.state.restore(name, record);",
     replace: "",
   },
   {
@@ -32,8 +32,8 @@ const runtime: readonly Mutation[] = [
   {
     name: "streams: give up a task without committing its last results",
     in: "Session.#onRevoked",
-    find: "if (this.#failure === null) await this.#commitLast();",
-    replace: "",
+    find: "this.#failure === null && await this.#commitLast();",
+    replace: "false;",
   },
 ];
 

@@ -24,7 +24,7 @@ export const layers: Readonly<Record<string, readonly string[]>> = {
   schemas: ["core"],
   registry: ["core", "platform", "config", "protocol", "security", "records", "client", "schemas"],
   coordinator: ["core", "protocol", "metadata"],
-  stream: ["core", "config", "schemas"],
+  stream: ["core", "platform", "config", "schemas"],
   "stream/runtime": ["core", "platform", "protocol", "records", "client", "stream"],
   "stream/deploy": ["core", "platform", "protocol", "records", "client"],
   quorum: [...foundation, ...storage, "raft", "gossip"],

@@ -72,7 +72,8 @@ export function clientSettings(options: AccessOptions, context: CliContext): Map
     flags.push(["ssl.truststore.location", cert]);
   }
   if (user !== undefined) flags.push(["sasl.jaas.config", jaasOfUser(user)]);
-  return new Map([...file === undefined ? [] : fileSettings(file, context), ...set, ...flags]);
+  const all = [...file === undefined ? [] : fileSettings(file, context), ...set, ...flags];
+  return new Map(all.filter(([name]) => options.isOwnConfig?.(name) !== true));
 }
 
 /** Whether a file has more than the certificate of its key, as those of `sluice certificate` do. */

@@ -36,4 +36,7 @@ export const accessFlagsOfTopics = {
 };
 
 /** The parsed flags. */
-export type AccessOptions = ValuesOf<typeof accessFlags>;
+export type AccessOptions = ValuesOf<typeof accessFlags> & {
+  /** Names the configs that the command uses itself. */
+  readonly isOwnConfig?: (name: string) => boolean;
+};

@@ -199,6 +199,8 @@ export const catalog: Group = {
         "Have the brokers of a cluster run a program",
         () => import("./stream/deploy_command.ts"),
       ),
+      command("query", "Print rows of a store of a running program", () => import("./stream/query.ts")),
+      command("reset", "Delete the state of an application", () => import("./stream/reset.ts")),
       command("list", "List the deployed programs, and how they do", () => import("./stream/list.ts")),
       command("logs", "Print what a deployed program has written", () => import("./stream/logs.ts")),
       command("pause", "Stop a deployed program for a while", () => import("./stream/change.ts")),

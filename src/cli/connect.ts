@@ -24,7 +24,7 @@ const SHORT_TIMEOUT_MS = 100;
 const REQUEST_TIMEOUT_MS = 30_000;
 
 /** Addresses separated by commas; a port that is left out is Kafka's. */
-function parseAddresses(text: string): readonly Address[] {
+export function parseAddresses(text: string): readonly Address[] {
   const parts = text.split(",").map((part) => part.trim()).filter((part) => part !== "");
   if (parts.length === 0) throw new UsageError(`"${text}" names no broker; wanted HOST:PORT,...`);
   return parts.map((part) =>

@@ -108,6 +108,11 @@ export const manualPages: readonly ManualPage[] = [
     load: () => import("./streams.md", { with: { type: "text" } }),
   },
   {
+    name: "stream-reference",
+    brief: "Operators, stores, time and configs of stream programs",
+    load: () => import("./stream-reference.md", { with: { type: "text" } }),
+  },
+  {
     name: "rest",
     brief: "Topics, records, groups and clusters over HTTP",
     load: () => import("./rest.md", { with: { type: "text" } }),

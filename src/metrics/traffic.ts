@@ -37,6 +37,8 @@ export class BrokerCounters {
   failedIsrUpdates = 0;
   /** Produce requests that wait for other replicas or for the disk now. */
   waitingProduces = 0;
+  /** The deployed stream programs that this broker runs or restarts, by name: whether each fails now. */
+  readonly programs = new Map<string, boolean>();
 
   /** An append of a producer succeeded. */
   onAppend(partition: Traffic, bytes: number, records: number): void {

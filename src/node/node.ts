@@ -201,6 +201,13 @@ export class Node {
     });
   }
 
+  /** Sets the metric of a deployed stream program; null when the broker does not run it any more. */
+  noteProgram(name: string, isFailing: boolean | null): void {
+    const programs = this.#parts.broker?.broker.metrics.counters.programs;
+    if (isFailing === null) programs?.delete(name);
+    else programs?.set(name, isFailing);
+  }
+
   /** A new client of its cluster that has the rights of a node; callers close it. */
   openClient(clientId: string): Cluster {
     return this.#parts.clients.open(clientId);

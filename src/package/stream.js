@@ -9,6 +9,7 @@ export const {
   session,
   sessionWindowed,
   sliding,
+  start,
   store,
   stream,
   table,
@@ -18,4 +19,5 @@ export const {
   unlimited,
   untilTimeLimit,
   untilWindowCloses,
+  windowStore,
 } = await load("src/stream/index.ts");

@@ -5,6 +5,7 @@
 
 import type { Turns } from "../core/turns.ts";
 import type { AwsProviders } from "./aws.ts";
+import type { OpenDatabase } from "./database.ts";
 import type { Datagrams } from "./datagrams.ts";
 import type { Disk } from "./disk.ts";
 import type { Http } from "./http.ts";
@@ -77,4 +78,6 @@ export interface Platform {
   readonly startHelper?: (args: readonly string[]) => ChildProcess;
   /** Absent in the simulator. */
   readonly aws?: AwsProviders;
+  /** Loads the embedded database of the runtime; null or absent where there is none. */
+  databases?(): Promise<OpenDatabase | null>;
 }

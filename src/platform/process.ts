@@ -94,9 +94,14 @@ export interface Process {
   onUncaught(handler: (error: unknown) => void): void;
   /**
    * Starts this program as a child process, with other arguments and additional environment variables. Its standard
-   * input ends when this process ends.
+   * input ends when this process ends. With `isGroup`, the processes that it starts are killed when it ends, where the
+   * system has process groups.
    */
-  startAgain(args: readonly string[], environment: Readonly<Record<string, string>>): ChildProcess;
+  startAgain(
+    args: readonly string[],
+    environment: Readonly<Record<string, string>>,
+    options?: { readonly isGroup?: boolean },
+  ): ChildProcess;
   /** How many processor cores this process may use. */
   processors(): number;
   /** Shows a long text in the user's pager; false when there is none and nothing was shown. */

@@ -9,6 +9,14 @@ export class AsyncWork {
   /** The value of `#finishedCount` at the last call of {@link isStuck}; -1 when the steps were idle. */
   #finishedBefore = -1;
 
+  /** The timeouts of the steps that are running. */
+  readonly timers: Set<{ cancel(): void }> = new Set();
+
+  cancelTimers(): void {
+    for (const timer of this.timers) timer.cancel();
+    this.timers.clear();
+  }
+
   get isFull(): boolean {
     return this.#fullCount > 0;
   }

@@ -1,8 +1,7 @@
 /** A topology as text for people: a line for each operator, indented below the operator that it gets records from. */
 
 import type { Node } from "./node.ts";
-import { topicOf } from "./subtopologies.ts";
-import type { Topology } from "./topology.ts";
+import { topicOf, type Topology } from "./topology.ts";
 
 /** The longest description, in characters. */
 const MAX_LENGTH = 20_000;

@@ -5,19 +5,28 @@ import type { SourceRecord } from "./records.ts";
 import { missingFor } from "./serde.ts";
 import type { KeyValueStore } from "./stores/key_value_store.ts";
 import { StateMemory } from "./stores/memory.ts";
+import { TaskState } from "./task_state.ts";
 import type { GlobalTable, Topology } from "./topology.ts";
 
 type Rows = KeyValueStore<unknown, unknown>;
 
 export class GlobalTables {
-  readonly #tables = new Map<string, Rows>();
   readonly #byTopic: ReadonlyMap<string, readonly GlobalTable[]>;
 
-  constructor({ globalTables }: Pick<Topology, "globalTables">, memory: StateMemory = new StateMemory()) {
+  /** Has no changelogs: its topics are read at each start. */
+  readonly state: TaskState;
+
+  constructor(
+    { globalTables, keyForm }: Pick<Topology, "globalTables" | "keyForm">,
+    memory: StateMemory = new StateMemory(),
+  ) {
     this.#byTopic = Map.groupBy(globalTables, ({ topic }) => topic);
-    for (const { spec } of globalTables) {
-      this.#tables.set(spec.name, spec.open({ memory, changed: () => {} }));
-    }
+    const stores = globalTables.map(({ topic, spec }) => ({
+      name: spec.name,
+      spec,
+      changelog: { topic, retentionMs: null },
+    }));
+    this.state = new TaskState(stores, memory, { keyForm });
   }
 
   /**
@@ -29,18 +38,18 @@ export class GlobalTables {
     if (key === null) return undefined;
     const later: Promise<void>[] = [];
     for (const table of this.#byTopic.get(topic) ?? []) {
-      const rows = this.#tables.get(table.spec.name)!;
+      const rows = this.table<unknown, unknown>(table.spec.name);
       const isSame = table.keySerde.inner === undefined && table.valueSerde.inner === undefined;
       if (isSame) rows.restore(key, value, Number(timestamp));
       else later.push(translate(table, rows, record));
     }
-    return later.length === 0 ? undefined : Promise.all(later).then(() => {});
+    return later.length === 0 ? undefined : Promise.all(later).then(() => this.state.log(0));
   }
 
   table<K, V>(name: string): KeyValueStore<K, V> {
-    const table = this.#tables.get(name);
+    const table = this.state.store(name);
     if (table === undefined) throw new UsageError(`no global table is called "${name}"`);
-    return table as Rows as KeyValueStore<K, V>;
+    return table as KeyValueStore<K, V>;
   }
 }
 

@@ -9,10 +9,17 @@ import { KTable } from "./dsl/ktable.ts";
 Object.assign(classes, { KStream, KTable, GroupedStream, GroupedTable });
 
 export { globalTable, stream, table } from "./dsl/sources.ts";
-export { store } from "./dsl/processor.ts";
+export { type ProcessorContext, store, windowStore } from "./dsl/processor.ts";
 export { untilTimeLimit, untilWindowCloses } from "./dsl/suppressed.ts";
 export { sessionWindowed, timeWindowed } from "./dsl/windowed_serde.ts";
 export { hopping, session, sliding, tumbling, unlimited, type Windowed } from "./dsl/windows.ts";
 export { schema, type Serde } from "./serde.ts";
+export {
+  type QueriedStore,
+  type RunningStream,
+  start,
+  type StartOptions,
+  type StreamState,
+} from "./service.ts";
 export { testStream } from "./test_stream.ts";
 export type { GroupedStream, GroupedTable, KStream, KTable };

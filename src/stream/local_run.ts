@@ -3,8 +3,8 @@
 import { Deque } from "../core/deque.ts";
 import { GlobalTables } from "./global_tables.ts";
 import { copyOfRecord, type SinkRecord, type SourceRecord } from "./records.ts";
-import { type Failure, Task } from "./task.ts";
-import type { Topology } from "./topology.ts";
+import { type Failure, type LateRecord, Task } from "./task.ts";
+import { readersOf, type Topology } from "./topology.ts";
 
 export interface LocalRunOptions {
   readonly wallMs: number;
@@ -12,37 +12,47 @@ export interface LocalRunOptions {
   written(topic: string, record: SinkRecord): void;
   /** Returns to continue with the next record, or throws to end the run. */
   failed(failure: Failure): void;
+  late?(late: LateRecord): void;
+  /** After so many milliseconds without a record, stream time follows the clock. */
+  readonly idleTimeoutMs?: number | null;
 }
 
 export class LocalRun {
-  readonly #tasks: readonly { readonly sources: readonly string[]; readonly task: Task }[];
+  readonly #tasks: readonly Task[];
+  readonly #topology: Topology;
+  /** The tasks that read each topic. */
+  readonly #readers = new Map<string, readonly Task[]>();
   readonly #globals: GlobalTables;
   readonly #globalTopics: ReadonlySet<string>;
   readonly #options: LocalRunOptions;
   /** Records that no task has processed yet. */
   readonly #waiting = new Deque<{ readonly topic: string; readonly record: SourceRecord }>();
   #offset = 0;
+  /** The wall clock and the stream time after the last record. */
+  #last = { wallMs: 0, timeMs: -1 };
   #wallMs: number;
 
   constructor(topology: Topology, options: LocalRunOptions) {
     this.#options = options;
+    this.#topology = topology;
     this.#wallMs = options.wallMs;
     this.#globals = new GlobalTables(topology);
     this.#globalTopics = new Set(topology.globalTables.map(({ topic }) => topic));
     const host = {
       send: (topic: string, record: SinkRecord) => this.#written(topic, record),
       failed: (failure: Failure) => options.failed(failure),
+      late: (late: LateRecord) => options.late?.(late),
     };
-    this.#tasks = topology.subtopologies.map((subtopology) => ({
-      sources: subtopology.sources,
-      task: new Task(topology, {
+    this.#tasks = topology.subtopologies.map((subtopology) =>
+      new Task(topology, {
         subtopology,
         host,
         partition: 0,
         wallMs: options.wallMs,
         globals: this.#globals,
-      }),
-    }));
+      })
+    );
+    for (const task of this.#tasks) task.start();
   }
 
   get wallMs(): number {
@@ -51,34 +61,47 @@ export class LocalRun {
 
   /** Whether any part of the program reads a topic. */
   reads(topic: string): boolean {
-    return this.#globalTopics.has(topic) || this.#tasks.some(({ sources }) => sources.includes(topic));
+    return this.#globalTopics.has(topic) || this.#readersOf(topic).length > 0;
+  }
+
+  #readersOf(topic: string): readonly Task[] {
+    const readers = this.#readers.get(topic) ??
+      this.#tasks.filter(({ subtopology }) => readersOf(this.#topology, subtopology, topic).length > 0);
+    this.#readers.set(topic, readers);
+    return readers;
   }
 
   /** Processes a record, and resolves when all results have been written. */
   async process(topic: string, record: Omit<SourceRecord, "offset">): Promise<void> {
     this.#waiting.pushLast({ topic, record: { ...record, offset: this.#offset++ } });
     await this.#settle();
+    const timeMs = Math.max(...this.#tasks.map((task) => task.streamTimeMs));
+    this.#last = { wallMs: this.#wallMs, timeMs };
   }
 
   /** Sets the wall clock, and runs the timers that are due. */
   async tick(wallMs: number): Promise<void> {
     this.#wallMs = wallMs;
-    for (const { task } of this.#tasks) task.tick(wallMs);
+    for (const task of this.#tasks) task.tick(wallMs);
     await this.#settle();
+    const quietMs = wallMs - this.#last.wallMs;
+    if (this.#last.timeMs < 0 || quietMs < (this.#options.idleTimeoutMs ?? Infinity)) return;
+    for (const task of this.#tasks) {
+      task.advanceTo(this.#last.timeMs + quietMs);
+      await this.#settle();
+    }
   }
 
   async #settle(): Promise<void> {
     while (true) {
       const next = this.#waiting.takeFirst();
       if (next === undefined) {
-        for (const { task } of this.#tasks) await task.flush();
+        for (const task of this.#tasks) await task.flush();
         if (this.#waiting.size === 0) return;
         continue;
       }
       if (this.#globalTopics.has(next.topic)) await this.#globals.update(next.topic, next.record);
-      for (const { sources, task } of this.#tasks) {
-        if (sources.includes(next.topic)) await task.process(next.topic, next.record);
-      }
+      for (const task of this.#readersOf(next.topic)) await task.process(next.topic, next.record);
     }
   }
 

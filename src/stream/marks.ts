@@ -33,7 +33,6 @@ function marksIn(text: string): [name: string, ms: number][] {
  */
 export class Marks {
   readonly #marks = new Map<string, Mark>();
-  /** The stores that have a changelog of their own. */
   readonly #stores: ReadonlySet<string>;
   /** The marks that came with the offsets, which are newer than those in changelogs. */
   readonly #committed = new Set<string>();
@@ -79,19 +78,31 @@ export class Marks {
     }
   }
 
+  /** The marks that the changelogs have, by store. */
+  get logged(): Readonly<Record<string, string>> {
+    return Object.fromEntries(this.#logged);
+  }
+
   /** Another task writes the marks from now on; this one takes them from the changelogs. */
   follow(): void {
     this.#committed.clear();
-    this.#logged.clear();
   }
 
-  /** Applies a record of a changelog; false when it is a row. */
-  restore(key: Uint8Array, value: Uint8Array | null): boolean {
+  /** Takes the marks that the changelog of a store has. */
+  takeLogged(store: string, text: string): void {
+    this.#logged.set(store, text);
+    for (const [name, ms] of marksIn(text)) if (!this.#committed.has(name)) this.of(name).ms = ms;
+  }
+
+  /** Applies a record of the changelog of a store; false when it is a row. */
+  restore(store: string, key: Uint8Array, value: Uint8Array | null): boolean {
     if (key.length !== KEY.length || key.some((byte, index) => byte !== KEY[index])) return false;
-    if (value === null) return true;
-    for (const [name, ms] of marksIn(decodeUtf8(value, 0, value.length))) {
-      if (!this.#committed.has(name)) this.of(name).ms = ms;
-    }
+    if (value !== null) this.takeLogged(store, decodeUtf8(value, 0, value.length));
     return true;
   }
+}
+
+/** A mark in the metadata of a committed offset; -1 when it is not there. */
+export function markIn(text: string, name: string): number {
+  return marksIn(text).find(([found]) => found === name)?.[1] ?? -1;
 }

@@ -27,7 +27,9 @@ export type MakeStep = (task: TaskParts, next: Step, each: readonly Step[]) => S
 export interface TopicName {
   readonly name: string;
   /** Set for a repartition topic; its full name contains the application id. */
-  readonly repartition?: { readonly partitions: number | null };
+  readonly repartition?: { readonly partitions: number | null; readonly hasPartitioner?: true };
+  /** Set for all topics that match; the name is then the pattern's text. */
+  readonly pattern?: RegExp;
 }
 
 /** An operator. */
@@ -37,6 +39,10 @@ export interface Node {
   /** The next operators, which get each record in the order of their declaration. */
   readonly children: Node[];
   readonly make: MakeStep;
+  /** The program's function. Its text tells the operator from others of its kind. */
+  readonly code?: object | undefined;
+  /** Set where the program's code may use stream time. */
+  readonly hasTimers?: true;
   /** The topic that it reads, if it is a source. */
   readonly source?: TopicName;
   /** The topic that it writes; left out where each record names its topic. */

@@ -12,6 +12,8 @@ export class Program {
   readonly copartitioned: (readonly TopicName[])[] = [];
   readonly globals: GlobalTable[] = [];
   readonly schemas: ProgramSchemas = { registry: null };
+  /** The names that the program has not chosen, each with the name that it has without a number. */
+  readonly families: (readonly [name: string, family: string])[] = [];
   readonly #counts = new Map<string, number>();
 
   /** Adds an operator behind `parents`. */
@@ -33,7 +35,9 @@ export class Program {
   nameOf(chosen: string | undefined, usual: string): string {
     const count = (this.#counts.get(usual) ?? 0) + 1;
     this.#counts.set(usual, count);
-    return chosen ?? (count === 1 ? usual : `${usual}-${count}`);
+    const name = chosen ?? (count === 1 ? usual : `${usual}-${count}`);
+    if (chosen === undefined) this.families.push([name, usual]);
+    return name;
   }
 }
 
@@ -49,12 +53,17 @@ export function currentProgram(): Program {
   const program = shared[place];
   if (program !== undefined) return program;
   throw new UsageError(
-    "a stream was declared outside of a program: run the file with sluice stream, or in testStream",
+    'a stream was declared outside of a program: run the file with "sluice stream run", or declare it in start(() => { ... }) or testStream(() => { ... })',
   );
 }
 
 /** Runs `declare`, such as `() => import("./app.ts")`, and returns the declared program. One at a time. */
 export async function declared(declare: () => unknown): Promise<Program> {
+  if (typeof declare !== "function") {
+    throw new UsageError(
+      'the program is no function; expected one that declares streams, or () => import("./app.ts")',
+    );
+  }
   if (shared[place] !== undefined) throw new UsageError("another program is being declared");
   const program = new Program();
   shared[place] = program;

@@ -1,6 +1,9 @@
 /** Keys and values that are written with a schema of the registry: Avro, JSON Schema or Protobuf. */
 
+import { decodeUtf8 } from "../core/bytes.ts";
 import { messageOf, UsageError } from "../core/errors.ts";
+import { isFields, parseExact, plainNumber, WrittenNumber } from "../core/exact_json.ts";
+import { decodeValue } from "../schemas/json_output.ts";
 import type { Schema } from "../schemas/schema.ts";
 import {
   type Encode,
@@ -10,7 +13,8 @@ import {
   type SchemaName,
 } from "../schemas/wire_format.ts";
 import { TaskError } from "./task_error.ts";
-import { type AnySerde, jsonOf, jsonSerde, type SchemaChoice } from "./serde.ts";
+import { type AnySerde, jsonSerde, type SchemaChoice } from "./serde.ts";
+import { jsonOf } from "./values.ts";
 
 /** The registry does not answer now. The instance goes on from its last commit after a while. */
 export class RegistryOutage extends TaskError {
@@ -42,24 +46,54 @@ export function serdeAt(place: Place, serde: AnySerde): AnySerde {
   return serde.schema === undefined ? serde : schemaSerde(place, serde.schema);
 }
 
+/** A refusal of the registry, or a schema that cannot be used, would fail all records alike. */
+function blameRegistry(error: unknown): never {
+  throw error instanceof TaskError ? error : new TaskError(`schema registry: ${messageOf(error)}`);
+}
+
+/** The value that JSON stands for where there is no registry: an integer that no number can hold is a bigint. */
+function valueOfJson(text: string): unknown {
+  if (!/\d{16}/.test(text)) return JSON.parse(text);
+  const exact = (value: unknown): unknown => {
+    if (Array.isArray(value)) return value.map(exact);
+    if (isFields(value)) {
+      return Object.fromEntries(Object.entries(value).map(([name, one]) => [name, exact(one)]));
+    }
+    const digits = value instanceof WrittenNumber
+      ? value.text
+      : typeof value === "number"
+      ? String(value)
+      : "";
+    return /^-?\d{16,20}$/.test(digits) && !Number.isSafeInteger(Number(digits))
+      ? BigInt(digits)
+      : plainNumber(value);
+  };
+  return exact(parseExact(text));
+}
+
 function schemaSerde({ schemas, part, topic }: Place, choice: SchemaChoice): AnySerde {
   const readers = new Map<SchemaName, Schema>();
   const writers = new Map<string, Encode>();
   const subjectFor = (other: string) => choice.subject ?? `${topic ?? other}-${part}`;
 
   async function loadReader(registry: SchemaRegistry, name: SchemaName, from: string): Promise<void> {
-    const found = await registry.find(name, from);
+    const found = await registry.find(name, from).catch(blameRegistry);
     if (found === null) throw new UsageError(`the registry has no schema ${name}, which the ${part} names`);
     readers.set(name, found.parsed);
   }
   async function loadWriter(registry: SchemaRegistry, subject: string): Promise<void> {
-    const newest = await registry.newest(subject);
+    const newest = await registry.newest(subject).catch(blameRegistry);
     if (newest === null) {
-      throw new UsageError(
+      // A record that names its topic may have named a wrong one.
+      throw new ((choice.subject ?? topic) === null ? UsageError : TaskError)(
         `"${subject}" has no schema to write with; "sluice schema register ${subject} FILE" gives it one`,
       );
     }
-    writers.set(subject, encoderOf(newest.id, newest.parsed, choice.message));
+    try {
+      writers.set(subject, encoderOf(newest.id, newest.parsed, choice.message));
+    } catch (error) {
+      blameRegistry(error);
+    }
   }
 
   return {
@@ -69,11 +103,11 @@ function schemaSerde({ schemas, part, topic }: Place, choice: SchemaChoice): Any
       const name = registry === null ? undefined : schemaDataOf(part, bytes, headers)?.schema;
       return name === undefined || readers.has(name) ? null : loadReader(registry!, name, from);
     },
-    deserialize(bytes, from, headers = []) {
-      if (schemas.registry === null) return jsonSerde.deserialize(bytes, from);
+    deserialize(bytes, _, headers = []) {
+      if (schemas.registry === null) return valueOfJson(decodeUtf8(bytes, 0, bytes.length));
       const found = schemaDataOf(part, bytes, headers);
       if (found === null) throw new UsageError(`the ${part} names no schema of the registry`);
-      return JSON.parse(readers.get(found.schema)!.decode(found.data));
+      return decodeValue(readers.get(found.schema)!, found.data);
     },
     beforeWriting(to) {
       const { registry } = schemas;

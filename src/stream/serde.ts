@@ -2,9 +2,11 @@
 
 import { decodeUtf8 } from "../core/bytes.ts";
 import { UsageError } from "../core/errors.ts";
+import { checked } from "./dsl/options.ts";
+import type { KeyForm } from "./key_form.ts";
 import type { Header, SourceRecord } from "./records.ts";
-import { refusePromise } from "./promises.ts";
 import { bytesInQuotes, bytesOfText, isTextInQuotes, roomFor } from "./small_bytes.ts";
+import { jsonOf, storedText, typeOf, valueOfStored } from "./values.ts";
 
 /** A serde never gets null, which is a missing key or a tombstone. */
 export interface Serde<T> {
@@ -18,8 +20,6 @@ export interface Serde<T> {
     headers: readonly Header[],
   ) => Promise<void> | null;
   readonly beforeWriting?: ((topic: string) => Promise<void> | null) | undefined;
-  /** Whether numbers, texts and booleans come back as they were. */
-  readonly isExact?: true;
   /** The serde for stores and internal topics, if it is another one. */
   readonly inner?: Serde<T>;
   /** Set where a schema of the registry writes the keys or values of topics. */
@@ -57,10 +57,10 @@ export type AnySerde = Serde<any>;
 
 /** The names of the serdes for a type. While the compiler does not know the type yet, it may be any. */
 type NameFor<T> = unknown extends T ? SerdeName
-  : "json" | { [Name in SerdeName]: T extends NamedTypes[Name] ? Name : never }[SerdeName];
+  : "json" | { [Name in SerdeName]: NonNullable<T> extends NamedTypes[Name] ? Name : never }[SerdeName];
 
 /** A serde of T, or the name of one. JSON can be any type: what the program says it is. */
-export type SerdeOf<T> = Serde<T> | NameFor<T>;
+export type SerdeOf<T> = Serde<T> | Serde<NonNullable<T>> | NameFor<T>;
 
 /** How many characters of a value errors quote. */
 const SHOWN_LENGTH = 40;
@@ -72,7 +72,6 @@ function numberSerde(
   read: (view: DataView) => number,
 ): Serde<number> {
   return {
-    isExact: true,
     serialize(value) {
       const written = roomFor(bytes);
       write(new DataView(written.buffer, written.byteOffset), value);
@@ -96,18 +95,12 @@ function wanted<T>(value: T, type: string, fits: boolean): T {
   );
 }
 
-/** Throws for a value that JSON cannot hold. */
-export function jsonOf(value: unknown): string {
-  refusePromise(value, "a key or value");
-  const text = JSON.stringify(value);
-  if (text === undefined) throw new UsageError(`a ${typeof value} has no form in JSON`);
-  if (text === "null") throw new UsageError(`${value} has no form in JSON`);
-  return text;
-}
+/** Also those of another realm, as in Jest. */
+const isBytes = (value: unknown): value is Uint8Array =>
+  ArrayBuffer.isView(value) && typeOf(value) === "Uint8Array";
 
 /** Most keys are text with nothing to escape, which needs no parser. */
 export const jsonSerde: Serde<unknown> = {
-  isExact: true,
   serialize: (value) =>
     (typeof value === "string" ? bytesInQuotes(value) : null) ?? bytesOfText(jsonOf(value)),
   deserialize: (bytes) =>
@@ -116,8 +109,17 @@ export const jsonSerde: Serde<unknown> = {
       : JSON.parse(decodeUtf8(bytes, 0, bytes.length)),
 };
 
+/** JSON for stores and internal topics, from which values of other types come back as they were, too. */
+export const storedSerde: Serde<unknown> = {
+  serialize: (value) =>
+    (typeof value === "string" ? bytesInQuotes(value) : null) ?? bytesOfText(storedText(value)),
+  deserialize: (bytes) =>
+    isTextInQuotes(bytes)
+      ? decodeUtf8(bytes, 1, bytes.length - 1)
+      : valueOfStored(decodeUtf8(bytes, 0, bytes.length)),
+};
+
 export const textSerde: Serde<string> = {
-  isExact: true,
   serialize: (value) => bytesOfText(wanted(value, "text", typeof value === "string")),
   deserialize: (bytes) => decodeUtf8(bytes, 0, bytes.length),
 };
@@ -129,7 +131,7 @@ export const textSerde: Serde<string> = {
 const plainSerde: Serde<unknown> = {
   serialize(value, topic) {
     if (typeof value === "string") return bytesOfText(value);
-    return value instanceof Uint8Array ? value : jsonSerde.serialize(value, topic);
+    return isBytes(value) ? value : jsonSerde.serialize(value, topic);
   },
   deserialize(bytes, topic) {
     try {
@@ -143,14 +145,14 @@ const plainSerde: Serde<unknown> = {
 
 /** Writes keys or values of topics with a schema of the registry, and reads those that have one. */
 export function schema<T = unknown>(choice: SchemaChoice = {}): Serde<T> {
-  return { ...jsonSerde as Serde<T>, schema: choice };
+  return { ...jsonSerde as Serde<T>, schema: checked("schema", choice, ["subject", "message"]) };
 }
 
 const named: { readonly [Name in SerdeName]: Serde<NamedTypes[Name]> } = {
   json: jsonSerde,
   text: textSerde,
   bytes: {
-    serialize: (value) => wanted(value, "bytes", value instanceof Uint8Array),
+    serialize: (value) => wanted(value, "bytes", isBytes(value)),
     deserialize: (bytes) => bytes.slice(),
   },
   double: numberSerde(
@@ -176,7 +178,12 @@ const named: { readonly [Name in SerdeName]: Serde<NamedTypes[Name]> } = {
 
 /** The serde that an option names. */
 export function serdeOf(option: AnySerde | SerdeName): AnySerde {
-  if (typeof option !== "string") return option;
+  if (typeof option !== "string") {
+    if (typeof option?.serialize === "function" || typeof option?.deserialize === "function") return option;
+    throw new UsageError(
+      `a ${typeof option} is no serde; wanted a name, or an object with serialize and deserialize`,
+    );
+  }
   if (!Object.hasOwn(named, option)) {
     throw new UsageError(`"${option}" is no serde; wanted ${Object.keys(named).join(", ")} or an object`);
   }
@@ -185,7 +192,8 @@ export function serdeOf(option: AnySerde | SerdeName): AnySerde {
 
 /** The serde for the values of stores and internal topics. */
 export function innerOf(serde: AnySerde): AnySerde {
-  return serde.inner ?? serde;
+  const inner = serde.inner ?? serde;
+  return inner === jsonSerde ? storedSerde : inner;
 }
 
 /**
@@ -193,13 +201,20 @@ export function innerOf(serde: AnySerde): AnySerde {
  * joined.
  */
 export function innerKeyOf(serde: AnySerde): AnySerde {
+  if (serde === jsonSerde) return storedSerde;
   if (serde.inner === undefined) return serde;
-  const { inner, beforeWriting } = serde;
+  const { beforeWriting } = serde;
   return {
-    ...inner,
+    ...innerOf(serde),
     partitionKey: (key, topic) => partitionKeyOf(serde, key, topic),
     beforeWriting,
   };
+}
+
+/** A key in the form in which `serde` is to write it to a store or a repartition topic. */
+export function keyInForm(form: KeyForm, serde: AnySerde, key: unknown): unknown {
+  if (typeof key !== "object") return key;
+  return serde.serialize === storedSerde.serialize ? form.ofJson(key) : form.of(key);
 }
 
 /** How the records of a topic are written. */

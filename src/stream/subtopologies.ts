@@ -1,15 +1,11 @@
 /** Splits a program into subtopologies: topics are the only connection between them. */
 
 import { UsageError } from "../core/errors.ts";
+import { KeyForm } from "./key_form.ts";
 import type { Node, TopicName } from "./node.ts";
 import type { Program } from "./program.ts";
 import type { StoreSpec } from "./stores/store.ts";
-import type { StoreDescription, Subtopology, Topology } from "./topology.ts";
-
-/** The whole name of a topic of an application. */
-export function topicOf(applicationId: string, { name, repartition }: TopicName): string {
-  return repartition === undefined ? name : `${applicationId}-${name}-repartition`;
-}
+import { type StoreDescription, type Subtopology, topicOf, type Topology } from "./topology.ts";
 
 /** The operators that are connected, or share a source topic or a store, in the order of declaration. */
 function groupsOf(nodes: readonly Node[], nameOf: (topic: TopicName) => string): Node[][] {
@@ -67,19 +63,21 @@ export function topologyOf(program: Program, applicationId: string): Topology {
     name: spec.name,
     spec,
     changelog: {
-      topic: spec.source === undefined ? `${applicationId}-${spec.name}-changelog` : nameOf(spec.source),
-      isSource: spec.source !== undefined,
+      topic: `${applicationId}-${spec.name}-changelog`,
       retentionMs: spec.retentionMs,
       ...(spec.historyMs === undefined ? {} : { historyMs: spec.historyMs }),
     },
   });
   const subtopologies = groupsOf(program.nodes, nameOf).map((nodes, id): Subtopology => {
-    const sources = [...new Set(nodes.flatMap(({ source }) => source === undefined ? [] : nameOf(source)))];
+    const sources = [
+      ...new Set(nodes.flatMap(({ source }) => source === undefined || source.pattern ? [] : nameOf(source))),
+    ];
     const written = nodes.flatMap(({ sink }) => sink ?? []);
     return {
       id,
       nodes,
       sources,
+      patterns: nodes.flatMap(({ source }) => source?.pattern ?? []),
       copartitioned: merged(program.copartitioned.map((topics) => topics.map(nameOf)))
         .filter((topics) => topics.length > 1 && topics.every((topic) => sources.includes(topic))),
       repartitions: written.flatMap((topic) =>
@@ -94,5 +92,7 @@ export function topologyOf(program: Program, applicationId: string): Topology {
     subtopologies,
     globalTables: program.globals,
     schemas: program.schemas,
+    families: [...program.families].sort(([one], [other]) => other.length - one.length),
+    keyForm: new KeyForm(),
   };
 }

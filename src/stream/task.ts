@@ -9,16 +9,17 @@ import { toNumber } from "../core/long.ts";
 import { AsyncWork } from "./async_work.ts";
 import { GlobalTables } from "./global_tables.ts";
 import type { Node, Step, TopicName } from "./node.ts";
+import { OperatorTime } from "./operator_time.ts";
 import type { SinkRecord, SourceRecord } from "./records.ts";
+import { type AnySerde, keyInForm } from "./serde.ts";
 import type { KeyValueStore } from "./stores/key_value_store.ts";
 import { StateMemory } from "./stores/memory.ts";
 import type { Store, StoreSpec } from "./stores/store.ts";
-import { topicOf } from "./subtopologies.ts";
-import { TaskError } from "./task_error.ts";
+import { endsTask, TaskError } from "./task_error.ts";
 import type { Mark, TaskParts } from "./task_parts.ts";
 import { TaskState } from "./task_state.ts";
 import { Timers } from "./timers.ts";
-import type { Subtopology, Topology } from "./topology.ts";
+import { internalTopics, readersOf, type Subtopology, topicOf, type Topology } from "./topology.ts";
 
 /**
  * A record that did not parse, or for which the program threw. When a timer of the wall clock threw, the topic is
@@ -36,6 +37,23 @@ export interface TaskHost {
   send(topic: string, record: SinkRecord): void;
   /** Returns to skip the record, or throws to end the task. */
   failed(failure: Failure): void;
+  /** Takes a record that came after its window had closed, or after a join or a history had moved on. */
+  late?(late: LateRecord): void;
+  /** Throws when a topic would refuse a record, so that this is the failure of the record that it was made of. */
+  check?(topic: string, record: SinkRecord): void;
+  /** How long the host waits for an asynchronous step, in milliseconds. */
+  readonly stepTimeoutMs?: number;
+  /** Calls `act` after a time of the real clock. */
+  after?(delayMs: number, act: () => void): { cancel(): void };
+}
+
+export interface LateRecord {
+  readonly topic: string;
+  readonly record: SourceRecord;
+  /** The store of the operator that has left it out. */
+  readonly store: string;
+  /** The stream time of that operator. */
+  readonly timeMs: number;
 }
 
 export interface TaskOptions {
@@ -47,7 +65,7 @@ export interface TaskOptions {
   readonly marks?: string;
   /** Shared by all tasks of a process. */
   readonly memory?: StateMemory;
-  /** The stores of a standby of the task, if there is one; the task closes them. */
+  /** Its stores, where the host has made them; the task closes them. */
   readonly state?: TaskState;
   readonly globals?: GlobalTables;
 }
@@ -64,13 +82,20 @@ const noRecord = (timestamp: number): SourceRecord => ({
 
 export class Task implements TaskParts {
   readonly partition: number;
-  streamTimeMs = -1;
   wallMs: number;
   source: SourceRecord;
   sourceTopic = "";
   readonly #topology: Topology;
+  readonly subtopology: Subtopology;
   readonly #host: TaskHost;
   readonly #state: TaskState;
+  readonly #time: OperatorTime;
+  /** The times of the operators by name; an operator comes after those that it passes records to. */
+  readonly #times = new Map<string, OperatorTime>();
+  /** The topics that only the application reads. */
+  readonly #internal: ReadonlySet<string>;
+  /** Whether the current record was reported as late. */
+  #isLate = false;
   readonly #steps = new Map<Node, Step>();
   readonly #inputs = new Map<string, Step>();
   readonly #timers = { stream: new Timers(), wall: new Timers() };
@@ -85,16 +110,25 @@ export class Task implements TaskParts {
     this.#topology = topology;
     this.#host = options.host;
     this.#globals = options.globals ?? new GlobalTables(topology);
-    const { sources, nodes, stores } = options.subtopology;
-    this.#state = options.state ?? new TaskState(stores, options.memory ?? new StateMemory());
+    this.subtopology = options.subtopology;
+    this.#internal = internalTopics(topology);
+    this.#state = options.state ??
+      new TaskState(this.subtopology.stores, options.memory ?? new StateMemory(), topology);
     this.#state.onChange = (topic, key, value, timestamp) =>
       this.#host.send(topic, { key, value, timestamp, headers: NO_HEADERS, partition: this.partition });
     this.#state.marks.takeCommitted(options.marks ?? "");
-    this.streamTimeMs = this.mark("time").ms;
-    for (const topic of sources) {
-      const readers = nodes.filter(({ source }) => source !== undefined && this.topic(source) === topic);
-      this.#inputs.set(topic, this.#all(readers.map((node) => this.#stepOf(node))));
-    }
+    this.#time = this.time("time");
+    this.#time.onAdvance = () => this.#timers.stream.run(this.#time.ms);
+  }
+
+  get streamTimeMs(): number {
+    return this.#time.ms;
+  }
+
+  /** Makes the steps, once the stores are restored: processors may use them at once. The first record does it, too. */
+  start(): void {
+    if (this.#steps.size > 0) return;
+    for (const node of this.subtopology.nodes) if (node.source !== undefined) this.#stepOf(node);
   }
 
   /**
@@ -103,16 +137,13 @@ export class Task implements TaskParts {
    */
   process(topic: string, record: SourceRecord): Promise<void> | undefined {
     this.#check();
-    const step = this.#inputs.get(topic);
-    assert(step !== undefined, `no source of the task reads ${topic}`);
+    this.start();
+    this.#isLate = false;
+    const step = this.#inputs.get(topic) ?? this.#inputOf(topic);
     this.source = record;
     this.sourceTopic = topic;
     const timestamp = toNumber(record.timestamp);
     try {
-      if (timestamp < 0) {
-        throw new UsageError(`the record has the timestamp ${timestamp}; wanted one from 1970 on`);
-      }
-      if (timestamp > this.streamTimeMs) this.streamTimeMs = timestamp;
       step(record.key, record.value, timestamp, record.headers);
     } catch (error) {
       this.#failed(error);
@@ -123,12 +154,42 @@ export class Task implements TaskParts {
 
   /** Calls the timers of the wall clock that are due; the host calls this a few times a second. */
   tick(wallMs: number): void {
-    this.#check();
+    this.#withoutRecord();
     this.wallMs = wallMs;
-    // A timer has no record, and the bytes of the last one are not valid any more.
     this.source = noRecord(wallMs);
-    this.sourceTopic = "";
     this.#timers.wall.run(wallMs);
+  }
+
+  /** Lets a time that is held go on, as far as records have come: no earlier ones are on their way. */
+  raiseTimeLimit(limitMs: number): void {
+    if (limitMs <= this.#state.timeLimitMs) return;
+    this.mark("limit").ms = limitMs;
+    this.#catchUp(-1);
+  }
+
+  /** Sets the time of all operators forward without a record, because the topics are quiet. */
+  advanceTo(timeMs: number): void {
+    if (this.#state.isTimeHeld) this.mark("limit").ms = Math.max(this.#state.timeLimitMs, timeMs);
+    this.#catchUp(timeMs);
+  }
+
+  #catchUp(leastMs: number): void {
+    this.#withoutRecord();
+    for (const time of [...this.#times.values()].reverse()) {
+      try {
+        time.catchUp(leastMs);
+      } catch (error) {
+        this.#failed(error);
+      }
+    }
+  }
+
+  /** A timer has no record, and the bytes of the last one are not valid any more. */
+  #withoutRecord(): void {
+    this.#check();
+    this.start();
+    this.source = noRecord(this.wallMs);
+    this.sourceTopic = "";
   }
 
   /** Takes a record of the changelog of a store, the oldest first, before the first {@link process}. */
@@ -140,13 +201,11 @@ export class Task implements TaskParts {
   async flush(): Promise<void> {
     this.#check();
     await this.work.untilIdle(this.#check);
-    this.mark("time").ms = this.streamTimeMs;
-    this.#state.logMarks(this.wallMs);
+    this.#state.log(this.wallMs);
   }
 
   /** Times that the task needs when another instance continues it; they are committed with its offsets. */
   get marks(): string {
-    this.mark("time").ms = this.streamTimeMs;
     return this.#state.marks.text;
   }
 
@@ -160,6 +219,7 @@ export class Task implements TaskParts {
   /** Ends the task, and returns its state for a standby. */
   release(): TaskState {
     this.#end ??= { error: new Error("the task is closed") };
+    this.work.cancelTimers();
     this.#state.onChange = () => {};
     this.#state.marks.follow();
     return this.#state;
@@ -188,6 +248,45 @@ export class Task implements TaskParts {
     return this.#state.marks.of(name);
   }
 
+  time(name: string): OperatorTime {
+    const held = this.#state.isTimeHeld
+      ? { seen: this.mark(`${name}Seen`), limit: this.mark("limit") }
+      : null;
+    const time = this.#times.get(name) ?? new OperatorTime(this.mark(name), held);
+    this.#times.set(name, time);
+    return time;
+  }
+
+  see(timestamp: number): void {
+    if (!(timestamp >= 0)) {
+      throw new UsageError(`the record has the timestamp ${timestamp}; wanted one from 1970 on`);
+    }
+    this.#time.see(timestamp);
+  }
+
+  late(store: string, timeMs: number): void {
+    if (!this.#isLate) this.#host.late?.({ topic: this.sourceTopic, record: this.source, store, timeMs });
+    this.#isLate = true;
+  }
+
+  keyFor(topic: string, serde: AnySerde): (key: unknown) => unknown {
+    const { subtopologies, keyForm } = this.#topology;
+    const joined = subtopologies.flatMap(({ copartitioned }) => copartitioned).find((one) =>
+      one.includes(topic)
+    );
+    // The producers of another topic decide which bytes a key has, and so its partition.
+    const isOwn = (joined ?? [topic]).every((one) => this.#internal.has(one));
+    return isOwn ? (key) => keyInForm(keyForm, serde, key) : (key) => key;
+  }
+
+  limitStep(
+    timeoutMs: number | null,
+    onTimeout: (timeoutMs: number) => void,
+  ): { cancel(): void } | undefined {
+    const limitMs = Math.min(timeoutMs ?? Infinity, this.#host.stepTimeoutMs ?? Infinity);
+    return limitMs === Infinity ? undefined : this.#host.after?.(limitMs, () => onTimeout(limitMs));
+  }
+
   schedule(everyMs: number, clock: "stream" | "wall", act: (nowMs: number) => void): () => void {
     return this.#timers[clock].add(clock === "stream" ? 0 : this.wallMs + everyMs, everyMs, (nowMs) => {
       try {
@@ -199,6 +298,7 @@ export class Task implements TaskParts {
   }
 
   send(topic: string, record: SinkRecord): void {
+    this.#host.check?.(topic, record);
     this.#host.send(topic, record);
   }
 
@@ -206,6 +306,7 @@ export class Task implements TaskParts {
     const [formerTopic, former] = [this.sourceTopic, this.source];
     this.sourceTopic = topic;
     this.source = record;
+    this.#isLate = false;
     try {
       if (this.#end === null) act();
     } catch (error) {
@@ -229,7 +330,7 @@ export class Task implements TaskParts {
     // An error that the host threw passes here once for each step above.
     if (this.#end !== null) throw this.#end.error;
     try {
-      if (error instanceof TaskError) throw error;
+      if (endsTask(error)) throw error;
       this.#host.failed({ topic: this.sourceTopic, record: this.source, error });
     } catch (end) {
       this.#end = { error: end };
@@ -249,6 +350,14 @@ export class Task implements TaskParts {
   readonly #check = (): void => {
     if (this.#end !== null) throw this.#end.error;
   };
+
+  #inputOf(topic: string): Step {
+    const readers = readersOf(this.#topology, this.subtopology, topic);
+    assert(readers.length > 0, `no source of the task reads ${topic}`);
+    const step = this.#all(readers.map((node) => this.#stepOf(node)));
+    this.#inputs.set(topic, step);
+    return step;
+  }
 
   #stepOf(node: Node): Step {
     const made = this.#steps.get(node);

@@ -2,7 +2,9 @@
 
 import type { AsyncWork } from "./async_work.ts";
 import type { Step, TopicName } from "./node.ts";
+import type { OperatorTime } from "./operator_time.ts";
 import type { SinkRecord, SourceRecord } from "./records.ts";
+import type { AnySerde } from "./serde.ts";
 import type { KeyValueStore } from "./stores/key_value_store.ts";
 import type { Store, StoreSpec } from "./stores/store.ts";
 
@@ -25,6 +27,16 @@ export interface TaskParts {
   /** The table of a {@link GlobalTable}. */
   global<K, V>(name: string): KeyValueStore<K, V>;
   mark(name: string): Mark;
+  /** The stream time of an operator, which is kept in the mark with this name. */
+  time(name: string): OperatorTime;
+  /** Takes the time of the record that a source has read. Throws when it is invalid. */
+  see(timestamp: number): void;
+  /** Reports that the operator with a store leaves the current record out, because its time is `timeMs` already. */
+  late(store: string, timeMs: number): void;
+  /** Returns what gives a key the form in which it is written to a topic. */
+  keyFor(topic: string, serde: AnySerde): (key: unknown) => unknown;
+  /** Starts the timeout of an asynchronous step: `timeoutMs`, or the host's if that is shorter. */
+  limitStep(timeoutMs: number | null, onTimeout: (timeoutMs: number) => void): { cancel(): void } | undefined;
   /** Calls `act` with the time when it has gone on by `everyMs`; returns what ends that. */
   schedule(everyMs: number, clock: "stream" | "wall", act: (nowMs: number) => void): () => void;
   send(topic: string, record: SinkRecord): void;

@@ -2,12 +2,14 @@
 
 import { UsageError } from "../core/errors.ts";
 import { addTo } from "../core/lists.ts";
+import { checked } from "./dsl/options.ts";
 import { type Duration, msOf } from "./dsl/windows.ts";
 import { LocalRun } from "./local_run.ts";
-import type { Node } from "./node.ts";
 import { declared } from "./program.ts";
 import type { Header, SinkRecord } from "./records.ts";
+import type { Serdes } from "./serde.ts";
 import { topologyOf } from "./subtopologies.ts";
+import { serdesOfSource } from "./topology.ts";
 
 /** A record for a topic that the program reads. */
 export interface TestInput {
@@ -32,9 +34,13 @@ export interface TestOptions {
   readonly applicationId?: string;
   /** What the clock shows at first, in milliseconds since 1970. */
   readonly startMs?: number;
+  /** After so long without a record, the time of windows follows the clock, as with `--idle-timeout`. */
+  readonly idleTimeout?: Duration;
 }
 
 export interface StreamTest {
+  /** How many records have come too late for a window, a join or a history. */
+  readonly lateRecords: number;
   /** Gives a record to the program; resolves when it has been processed, and rejects when the program fails. */
   send(topic: string, record: TestInput): Promise<void>;
   /** Sets the clock forward, and calls the timers that are due. */
@@ -45,23 +51,40 @@ export interface StreamTest {
 
 /** Runs what `declare` declares: a function that calls `stream` and `table`, or `() => import("./app.ts")`. */
 export async function testStream(declare: () => unknown, options: TestOptions = {}): Promise<StreamTest> {
+  const { applicationId = "test", idleTimeout } = checked("testStream", options, [
+    "applicationId",
+    "startMs",
+    "idleTimeout",
+  ]);
   const program = await declared(declare);
+  const topology = topologyOf(program, applicationId);
+  let lateCount = 0;
   const written = new Map<string, SinkRecord[]>();
-  const run = new LocalRun(topologyOf(program, options.applicationId ?? "test"), {
+  const run = new LocalRun(topology, {
+    idleTimeoutMs: idleTimeout === undefined ? null : msOf(idleTimeout, "idleTimeout"),
+    late: () => void lateCount++,
     wallMs: options.startMs ?? 0,
     written: (topic, record) => addTo(written, topic, record),
     failed: ({ error }) => {
       throw error;
     },
   });
-  const serdesOf = (topic: string, isOf: (node: Node) => boolean) => {
-    const serdes = program.globals.find((table) => table.topic === topic) ?? program.nodes.find(isOf)?.serdes;
+  const serdesOf = (topic: string, serdes: Serdes | undefined) => {
     if (serdes !== undefined) return serdes;
     throw new UsageError(`the program does not use the topic "${topic}"`);
   };
   return {
-    async send(topic, { key = null, value, timestamp = run.wallMs, headers = [] }) {
-      const { keySerde, valueSerde } = serdesOf(topic, ({ source }) => source?.name === topic);
+    get lateRecords() {
+      return lateCount;
+    },
+    async send(topic, record) {
+      const { key = null, value, timestamp = run.wallMs, headers = [] } = checked("send", record, [
+        "key",
+        "value",
+        "timestamp",
+        "headers",
+      ]);
+      const { keySerde, valueSerde } = serdesOf(topic, serdesOfSource(topology, topic));
       await run.process(topic, {
         key: key === null ? null : keySerde.serialize(key, topic),
         value: value === null ? null : valueSerde.serialize(value, topic),
@@ -75,8 +98,9 @@ export async function testStream(declare: () => unknown, options: TestOptions = 
       written.delete(topic);
       const { keySerde, valueSerde } = serdesOf(
         topic,
-        ({ sink, source, serdes }) =>
-          serdes !== undefined && source === undefined && (sink?.name ?? topic) === topic,
+        program.nodes.find(({ sink, source, serdes }) =>
+          serdes !== undefined && source === undefined && (sink?.name ?? topic) === topic
+        )?.serdes,
       );
       return records.map(({ key, value, timestamp, headers }): TestOutput<V, K> => ({
         key: key && keySerde.deserialize(key, topic),

@@ -1,6 +1,7 @@
 /** The topology of a program, for its host. All of it is plain data but `nodes` and `spec`. */
 
-import type { Node } from "./node.ts";
+import type { KeyForm } from "./key_form.ts";
+import type { Node, TopicName } from "./node.ts";
 import type { ProgramSchemas } from "./schemas.ts";
 import type { Serdes } from "./serde.ts";
 import type { KeyValueStore } from "./stores/key_value_store.ts";
@@ -14,6 +15,10 @@ export interface Topology {
   readonly globalTables: readonly GlobalTable[];
   /** Takes the registry, before the first task starts. */
   readonly schemas: ProgramSchemas;
+  /** Takes how the application writes keys, before the first task starts. */
+  readonly keyForm: KeyForm;
+  /** The names that the program has not chosen, each with the name that it has without a number. */
+  readonly families: readonly (readonly [name: string, family: string])[];
 }
 
 /**
@@ -25,6 +30,8 @@ export interface Subtopology {
   readonly id: number;
   /** The topics it reads, internal ones included. */
   readonly sources: readonly string[];
+  /** It also reads the topics that match one of these. */
+  readonly patterns: readonly RegExp[];
   /** Sources that are joined, so they need the same number of partitions and the same partitioner. */
   readonly copartitioned: readonly (readonly string[])[];
   /** The internal topics that it writes for another subtopology to read. */
@@ -40,6 +47,8 @@ export interface RepartitionTopic {
   readonly topic: string;
   /** Null: as many as the source with the most has in the subtopology that writes it. */
   readonly partitions: number | null;
+  /** Set where the program chooses the partitions of the records. */
+  readonly hasPartitioner?: true;
 }
 
 export interface StoreDescription {
@@ -50,10 +59,8 @@ export interface StoreDescription {
 }
 
 export interface Changelog {
-  /** `APPLICATION-STORE-changelog`, or the source topic of a table, which is its own changelog. */
+  /** `APPLICATION-STORE-changelog` */
   readonly topic: string;
-  /** Whether the topic is a source: it exists, and the task writes nothing to it. */
-  readonly isSource: boolean;
   /** How long records of windows must stay at least (`cleanup.policy=compact,delete`); null: `compact`. */
   readonly retentionMs: number | null;
   /** How long it must not be compacted (`min.compaction.lag.ms`), for a store that knows earlier values. */
@@ -68,11 +75,43 @@ export function topicsRead({ subtopologies, globalTables }: Topology): ReadonlyS
   ]);
 }
 
+/** Whether a pattern stands for a topic. It never does for those that the program writes, or for internal ones. */
+export function matches({ subtopologies }: Topology, pattern: RegExp, topic: string): boolean {
+  const isInternal = /^_|-(changelog|repartition|sluice-application|sluice-queries)$/.test(topic);
+  return !isInternal && topic.search(pattern) >= 0 &&
+    !subtopologies.some(({ sinks }) => sinks.includes(topic));
+}
+
+/** The sources of a subtopology that read a topic. */
+export function readersOf(topology: Topology, { nodes }: Subtopology, topic: string): Node[] {
+  return nodes.filter(({ source }) =>
+    source !== undefined &&
+    (source.pattern
+      ? matches(topology, source.pattern, topic)
+      : topicOf(topology.applicationId, source) === topic)
+  );
+}
+
+/** How the program reads a topic; undefined when it does not. */
+export function serdesOfSource(topology: Topology, topic: string): Serdes | undefined {
+  return topology.globalTables.find((table) => table.topic === topic) ??
+    topology.subtopologies.flatMap((one) => readersOf(topology, one, topic))[0]?.serdes;
+}
+
+export function hasStores({ subtopologies, globalTables }: Topology): boolean {
+  return globalTables.length > 0 || subtopologies.some(({ stores }) => stores.length > 0);
+}
+
+/** The whole name of a topic of an application. */
+export function topicOf(applicationId: string, { name, repartition }: TopicName): string {
+  return repartition === undefined ? name : `${applicationId}-${name}-repartition`;
+}
+
 /** The internal topics: only the application reads and writes them. */
 export function internalTopics({ subtopologies }: Pick<Topology, "subtopologies">): ReadonlySet<string> {
   return new Set(subtopologies.flatMap(({ repartitions, stores }) => [
     ...repartitions.map(({ topic }) => topic),
-    ...stores.flatMap(({ changelog: { topic, isSource } }) => isSource ? [] : topic),
+    ...stores.map(({ changelog }) => changelog.topic),
   ]));
 }
 

@@ -107,7 +107,7 @@ Deno.test("a program reads and writes records with schemas of the cluster's regi
     `{"type":"record","name":"Purchase","fields":[{"name":"by","type":"string"},{"name":"total","type":"int"}]}`,
     folder,
   );
-  const spent = fileWith("spent.proto", 'syntax = "proto3"; message Spent { int32 total = 1; }', folder);
+  const spent = fileWith("spent.proto", 'syntax = "proto3"; message Spent { int64 total = 1; }', folder);
   const program = fileWith(
     "spending.ts",
     `import { stream } from "sluice/stream";
@@ -133,7 +133,7 @@ Deno.test("a program reads and writes records with schemas of the cluster's regi
   await eventually(async () => {
     assert.equal(
       await done(["consume", "spent", "--exit", "--format", "%k %v"]),
-      'ann {"total":7}\nann {"total":37}\n',
+      'ann {"total":"7"}\nann {"total":"37"}\n',
     );
   });
   child.kill("SIGINT");
@@ -145,6 +145,15 @@ Deno.test("a program reads and writes records with schemas of the cluster's regi
     input: records,
   });
   assert.equal(tested.stdout, 'ann {"total":7}\nann {"total":37}\n');
+
+  // The JSON of Protobuf has an int64 as text, and the program gets the number that it gets when it runs.
+  const next = 'import { stream } from "sluice/stream";\n' +
+    'stream("spent", { value: "schema" }).mapValues(({ total }) => total + 1).to("next");';
+  const printed = await done(["consume", "spent", "--exit", "--format", "json"]);
+  assert.equal(
+    await done(["stream", "test", fileWith("next.ts", next), "--format", "%v"], printed),
+    "8\n38\n",
+  );
 });
 
 Deno.test("records wait while the schema registry has a failure, and Ctrl-C does not", async () => {

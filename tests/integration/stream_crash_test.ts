@@ -1,10 +1,11 @@
 /**
  * Words are counted while instances of the program and their broker are killed (SIGKILL) again and again, and instances
- * sleep until others have their work. In the end each count was written exactly once and in its order. SLUICE_CRASH_ROUNDS and SLUICE_CRASH_SEED choose how often and
+ * sleep until others have their work. Their stores on disk are wiped, damaged and replaced by old copies. In the end each count was written exactly once and in its order. SLUICE_CRASH_ROUNDS and SLUICE_CRASH_SEED choose how often and
  * how.
  */
 
 import assert from "node:assert/strict";
+import { readdirSync } from "node:fs";
 import { Prng } from "../../src/core/prng.ts";
 import { startBroker } from "../harness/broker.ts";
 import { clientOf } from "../harness/client.ts";
@@ -25,6 +26,9 @@ const words = Array.from({ length: 20 }, (_, index) => `word${index}`);
 /** An instance of the program as a process of its own. */
 class Instance {
   readonly #bootstrap: string;
+  readonly #stateDir = Deno.makeTempDirSync();
+  /** What all its processes have said. */
+  said = "";
   #child: Deno.ChildProcess;
   #output: Promise<Deno.CommandOutput>;
 
@@ -36,7 +40,9 @@ class Instance {
 
   #start(): Deno.ChildProcess {
     const flags = ["-b", this.#bootstrap, "--session-timeout", `${SESSION_TIMEOUT_MS}ms`, "--timeout", "30s"];
-    flags.push("--standby-replicas", `${STANDBY_REPLICAS}`);
+    flags.push("--standby-replicas", `${STANDBY_REPLICAS}`, "--state-dir", this.#stateDir);
+    // A cache of a few rows makes it read them from the disk.
+    flags.push("--set", "statestore.cache.max.bytes=1000");
     return spawnCommand(["stream", "run", program, ...flags]);
   }
 
@@ -44,7 +50,7 @@ class Instance {
   async end(signal: Deno.Signal): Promise<string> {
     this.#child.kill(signal);
     const { stderr } = await this.#output;
-    return new TextDecoder().decode(stderr);
+    return this.said += new TextDecoder().decode(stderr);
   }
 
   /** Stops it until the others have its tasks; then it wakes and knows nothing of that. */
@@ -54,8 +60,19 @@ class Instance {
     this.#child.kill("SIGCONT");
   }
 
-  async killAndRestart(): Promise<void> {
-    await this.end("SIGKILL");
+  [Symbol.dispose](): void {
+    Deno.removeSync(this.#stateDir, { recursive: true });
+  }
+
+  /** `harm` is called with each file of its stores while it is down. */
+  async killAndRestart(
+    harm: (path: string) => void = () => {},
+    signal: Deno.Signal = "SIGKILL",
+  ): Promise<void> {
+    await this.end(signal);
+    for (const entry of readdirSync(this.#stateDir, { recursive: true, encoding: "utf8" })) {
+      if (entry.includes("state.sqlite")) harm(`${this.#stateDir}/${entry}`);
+    }
     this.#child = this.#start();
     this.#output = this.#child.output();
   }
@@ -73,7 +90,9 @@ Deno.test({
     using cluster = clientOf([broker.address], { connectTimeoutMs: 60_000 });
     await createStreamTopics(cluster, { lines: 3, counts: 1 });
     const bootstrap = `${broker.address.host}:${broker.address.port}`;
-    const instances = [new Instance(bootstrap), new Instance(bootstrap)];
+    using first = new Instance(bootstrap);
+    using second = new Instance(bootstrap);
+    const instances = [first, second];
     const totals = new Map<string, number>();
     const write = async () => {
       const lines = Array.from({ length: 200 }, (_, index): TextRecord => {
@@ -103,6 +122,28 @@ Deno.test({
       await writing;
     }
     await eventually(checkAll, 120_000);
+    const old = new Map<string, Uint8Array>();
+    const change = (edit: (bytes: Uint8Array) => Uint8Array) => (path: string) =>
+      Deno.writeFileSync(path, edit(Deno.readFileSync(path)));
+    const harms: readonly (readonly [(path: string) => void, Deno.Signal])[] = [
+      [(path) => old.set(path, Deno.readFileSync(path)), "SIGTERM"],
+      // The key of a row changes, so that no look-up would find it.
+      [
+        change((bytes) => bytes.map((byte, at) => byte === 0x77 && bytes[at + 1] === 0x6f ? 0x76 : byte)),
+        "SIGTERM",
+      ],
+      [(path) => Deno.writeFileSync(path, old.get(path) ?? new Uint8Array(0)), "SIGKILL"],
+      [change((bytes) => bytes.subarray(0, below(bytes.length))), "SIGKILL"],
+      [(path) => Deno.removeSync(path), "SIGKILL"],
+    ];
+    for (const [harm, signal] of harms) {
+      const writing = write();
+      await Promise.all(instances.map((instance) => instance.killAndRestart(harm, signal)));
+      await writing;
+      await write();
+      await eventually(checkAll, 120_000);
+    }
+    assert.match(first.said + second.said, /built again from the cluster: .* is damaged: checksum mismatch/);
     for (const instance of instances) assert.doesNotMatch(await instance.end("SIGTERM"), /bug in Sluice/);
   },
 });

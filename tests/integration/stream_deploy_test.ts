@@ -237,3 +237,30 @@ Deno.test("what cannot be deployed is refused with the reason, before any broker
     assert.equal(result.code, code);
   }
 });
+
+Deno.test("a program that fails is seen by doctor and a metric, and the process that it started ends", async () => {
+  await using broker = await startBroker({ configs, http: "127.0.0.1:0" });
+  using cluster = clientOf([broker.address]);
+  await createStreamTopics(cluster, { numbers: 1 });
+  const pidFile = `${temporaryDirectory()}/pid`;
+  const text = `import { spawn } from "node:child_process";
+    import { appendFileSync } from "node:fs";
+    import { stream } from "sluice/stream";
+    stream("numbers").foreach(() => {
+      appendFileSync(${JSON.stringify(pidFile)}, spawn("sleep", ["300"], { stdio: "ignore" }).pid + " ");
+      throw new Error("no luck");
+    });`;
+  const flags = ["--set", "linger.ms=5", "--accept-state-changes"];
+  await done(sluice(broker, ["stream", "deploy", fileWith("unlucky.ts", text), ...flags]));
+  await store(cluster, "numbers", [["a", "1"]]);
+  await eventually(async () => {
+    const metrics = await (await fetch(`${broker.httpUrl}/metrics`)).text();
+    assert.match(metrics, /^sluice_stream_program_failing\{.*program="unlucky".*\} 1$/m);
+    assert.match(
+      (await sluice(broker, ["doctor"])).stdout,
+      /wrong +stream program unlucky: it fails: .*no luck/,
+    );
+  });
+  const [pid] = Deno.readTextFileSync(pidFile).split(" ");
+  await until(() => !isAlive(pid!), "the process of the program to end");
+});

@@ -112,15 +112,45 @@ Deno.test("install: programs get startBroker in modules, CommonJS, Jest, Deno an
       const broker = await startBroker();
       await broker.stop();
       expect(broker.port).toBeGreaterThan(0);
-    }, 60_000);`,
+    }, 60_000);
+    const { stream, testStream } = require("sluice/stream");
+    test("counts", async () => {
+      const app = await testStream(() => stream(/^in$/).groupByKey().aggregate(() => new Set(), (all, n) => all.add(n)).to("out"));
+      await app.send("in", { key: "a", value: 1 });
+      expect(app.read("out")).toMatchObject([{ key: "a", value: [1] }]);
+    });`,
   );
   await run(["npx", "jest"], place);
+
+  write(
+    "service.mjs",
+    `import { execFile } from "node:child_process";
+    import { promisify } from "node:util";
+    import { startBroker } from "sluice";
+    import { start, stream } from "sluice/stream";
+    const broker = await startBroker();
+    const words = ["topic", "create", "in", "--timeout", "30s", "-b", broker.bootstrap];
+    await promisify(execFile)("node", ["node_modules/sluice/src/package/sluice.js", ...words]);
+    const declare = () => stream("in").groupByKey().count({ store: "counts" });
+    const app = await start(declare, { bootstrap: broker.bootstrap, applicationId: "app", stateDir: "state" });
+    console.log(await app.store("counts").get("a"));
+    await app.stop();
+    await broker.stop();`,
+  );
+  for (
+    const runtime of [[await oldestNode(place)], bunCommand(), [denoPath(), "run", "--quiet", "-A"]] as const
+  ) {
+    assert.equal(await run([...runtime, "service.mjs"], place), "null\n");
+  }
 
   // Without the types of Node.
   const typed = `import { startBroker } from "sluice";
     export const port: Promise<number> = startBroker({ log: "debug" }).then((broker) => broker.port);
     // @ts-expect-error: a port is a number.
-    void startBroker({ port: "9092" });`;
+    void startBroker({ port: "9092" });
+    import { stream } from "sluice/stream";
+    // @ts-expect-error: a removed row has no value.
+    stream<string>("in").groupByKey().count().toStream().mapValues((count) => count + 1);`;
   for (const name of ["typed.ts", "typed.mts"]) write(name, typed);
   const compiler = `${root}node_modules/typescript/bin/tsc`;
   for (const [module, resolution] of [["node16", "node16"], ["esnext", "bundler"]]) {

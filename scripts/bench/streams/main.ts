@@ -1,7 +1,7 @@
 /**
  * Stream processing beside Kafka Streams, or beside an older Sluice:
  *
- *     deno run -A scripts/bench/streams/main.ts [--only words|filter] [--pairs N] [--scale X] [--cache BYTES]
+ *     deno run -A scripts/bench/streams/main.ts [--only NAME] [--pairs N] [--scale X] [--cache BYTES]
  *     deno run -A scripts/bench/streams/main.ts --beside OLD_EXECUTABLE
  *
  * Both run in turn, each beside a new broker that has all records already. The processor time is that of the program
@@ -26,7 +26,7 @@ import { type Workload, workloads } from "./workloads.ts";
 const PARTITIONS = 2;
 /** What part of the work is done before it counts. */
 const WARM_UP = 0.25;
-const TIMEOUT_MS = 300_000;
+const TIMEOUT_MS = 1_800_000;
 /** What Kafka's own scripts start a program with, unless they are told otherwise (kafka-run-class.sh). */
 const JVM = ["-Xmx256M", "-server", "-XX:+UseG1GC", "-XX:MaxGCPauseMillis=20"];
 
@@ -40,13 +40,17 @@ interface Figures {
   readonly memoryBytes: number;
   /** From the start of the process to its first result. */
   readonly firstMs: number;
+  /** All processor time of the program, in seconds. */
+  readonly seconds: number;
+  /** The same up to the first result after a restart; null where that is not measured. */
+  readonly restartSeconds: number | null;
 }
 
 /** Returns the words that run a program beside a broker. */
 type Runner = (workload: Workload, bootstrap: string, directory: string) => readonly string[];
 
-const sluice = (path: string): Runner => ({ program }, bootstrap) => [
-  ...[path, "stream", "run", `${here}${program}`],
+const sluice = (path: string): Runner => ({ program }, bootstrap, directory) => [
+  ...["env", `SLUICE_STATE_DIR=${directory}`, path, "stream", "run", `${here}${program}`],
   ...["--bootstrap", bootstrap],
 ];
 
@@ -93,7 +97,9 @@ async function measure(runner: Runner, workload: Workload): Promise<Figures> {
   }
   const logFile = `${directory}/program.log`;
   const startMs = performance.now();
-  const program = spawnPeer(runner(workload, `127.0.0.1:${broker.port}`, directory), { port: 0, logFile });
+  const start = () =>
+    spawnPeer(runner(workload, `127.0.0.1:${broker.port}`, directory), { port: 0, logFile });
+  let program = start();
   try {
     const doneAfter = workload.progress();
     let firstMs = 0;
@@ -110,11 +116,24 @@ async function measure(runner: Runner, workload: Workload): Promise<Figures> {
       });
       if (done >= total * WARM_UP) warm ??= { done, seconds: cpuSeconds([program.pid]) };
     }
-    return {
+    const figures = {
+      seconds: cpuSeconds([program.pid]),
       perSecond: (total - warm!.done) / (cpuSeconds([program.pid]) - warm!.seconds),
       memoryBytes: peakBytes([program.pid]),
       firstMs,
     };
+    if (workload.isRestarted !== true) return { ...figures, restartSeconds: null };
+    await program.stop();
+    await fill(cluster, workload, 1);
+    program = start();
+    for (let isEmpty = true; isEmpty;) {
+      const fetched = await results.next();
+      if (fetched === null) {
+        throw new Error(`no result after the restart:\n${Deno.readTextFileSync(logFile)}`);
+      }
+      isEmpty = fetched.records().next().done === true;
+    }
+    return { ...figures, restartSeconds: cpuSeconds([program.pid]) };
   } finally {
     clearTimeout(timer);
     results.close();
@@ -124,17 +143,23 @@ async function measure(runner: Runner, workload: Workload): Promise<Figures> {
   }
 }
 
-function print(name: string, unit: string, { perSecond, memoryBytes, firstMs }: Figures): void {
+function print(name: string, unit: string, figures: Figures): void {
+  const { perSecond, memoryBytes, firstMs, seconds, restartSeconds } = figures;
   console.log(
     `${name.padEnd(32)} ${
       Math.round(perSecond).toLocaleString("en").padStart(9)
     } ${unit} a processor second, ` +
-      `${(memoryBytes / 1e6).toFixed(0)} MB, first result after ${(firstMs / 1000).toFixed(2)} s`,
+      `${(memoryBytes / 1e6).toFixed(0)} MB, first result after ${(firstMs / 1000).toFixed(2)} s, ` +
+      `${seconds.toFixed(1)} processor s in all` +
+      (restartSeconds === null ? "" : `, ${restartSeconds.toFixed(2)} to the first result after a restart`),
   );
 }
 
 /** What each pair says. */
-function ratio(pairs: readonly (readonly [Figures, Figures])[], field: keyof Figures): string {
+function ratio(
+  pairs: readonly (readonly [Figures, Figures])[],
+  field: "perSecond" | "memoryBytes" | "firstMs",
+): string {
   const ratios = pairs.map(([ours, others]) => ours[field] / others[field]);
   return spread(ratios);
 }

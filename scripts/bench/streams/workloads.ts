@@ -17,6 +17,8 @@ export interface Workload {
   /** How many records there are with `--scale 1`. */
   readonly records: number;
   record(index: number): ProducerRecord;
+  /** Whether the program is then stopped and started again. */
+  readonly isRestarted?: boolean;
   /** Returns a function that takes each result and says how many units are done. */
   progress(): (result: FetchedRecord) => number;
 }
@@ -24,6 +26,8 @@ export interface Workload {
 const WORDS_PER_LINE = 8;
 const VOCABULARY = 20_000;
 const ORDER_BYTES = 100;
+/** A prime: its multiples meet each key once. */
+const KEY_STEP = 7_368_787;
 
 const encoder = new TextEncoder();
 const decoder = new TextDecoder();
@@ -87,4 +91,37 @@ const filterOrders: Workload = {
   },
 };
 
-export const workloads: readonly Workload[] = [countWords, filterOrders];
+/** Orders with `keys` different keys, which come in no order. Each has one result. */
+function ofKeys(
+  name: string,
+  program: string,
+  { keys, records }: { keys: number; records: number },
+): Workload {
+  return {
+    name,
+    program,
+    javaClass: null,
+    input: "orders",
+    output: "sums",
+    unit: "records",
+    unitsPerRecord: 1,
+    records,
+    isRestarted: keys === records,
+    record: (index) => ({
+      key: encoder.encode(`customer${index * KEY_STEP % keys}`),
+      value: encoder.encode(JSON.stringify({ id: index, total: index % 1_000 })),
+    }),
+    progress() {
+      let count = 0;
+      return () => ++count;
+    },
+  };
+}
+
+export const workloads: readonly Workload[] = [
+  countWords,
+  filterOrders,
+  ofKeys("JSON aggregate, 1,000 keys", "sum_orders.ts", { keys: 1_000, records: 3_000_000 }),
+  ofKeys("JSON aggregate, 2 million keys", "sum_orders.ts", { keys: 2_000_000, records: 2_000_000 }),
+  ofKeys("count, 10 million keys", "count_keys.ts", { keys: 10_000_000, records: 10_000_000 }),
+];

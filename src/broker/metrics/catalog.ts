@@ -148,8 +148,22 @@ export const transactionMetrics: Metrics<BrokerView> = [
   }),
 ];
 
+export const programMetrics: Metrics<BrokerView> = [
+  gauge("sluice_stream_program_failing", {
+    help: "Whether a deployed stream program fails on this broker: 1, or 0 while it starts or runs.",
+    read: ({ broker }) =>
+      [...broker?.replicas.counters.programs ?? []].map(([name, is]) => [name, Number(is)] as const),
+    labels: ["program"],
+  }),
+];
+
 /** All of them. */
-export const brokerMetrics = [...replicationMetrics, ...groupTotalMetrics, ...transactionMetrics];
+export const brokerMetrics = [
+  ...replicationMetrics,
+  ...groupTotalMetrics,
+  ...transactionMetrics,
+  ...programMetrics,
+];
 
 /** The view of a broker at this moment. */
 export function viewOf(broker: BrokerContext | null, totals: PartitionTotals): BrokerView {

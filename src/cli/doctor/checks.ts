@@ -9,6 +9,7 @@ import { rangeText } from "../../log/damage/integrity.ts";
 import type { CliContext } from "../context.ts";
 import { brokerFindings } from "./broker_checks.ts";
 import type { Finding } from "./finding.ts";
+import { programFindings } from "./program_checks.ts";
 
 /** Below this share of free space a disk is called full. */
 const FREE_SHARE = 0.1;
@@ -34,6 +35,7 @@ export async function findingsOf(
     ...disks(dirs, overview),
     ...strays(dirs),
     ...remoteStorage(dirs),
+    ...await programFindings(cluster),
     openFiles(context),
   ];
 }

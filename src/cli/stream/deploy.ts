@@ -11,6 +11,7 @@ import { withCluster } from "../connect.ts";
 import { type CliContext, tell } from "../context.ts";
 import { CommandError } from "../exit.ts";
 import type { DeployOptions } from "./deploy_command.ts";
+import { withStreamConfig } from "./instance.ts";
 import { loadProgram, programText } from "./load_program.ts";
 import { applicationIdOf } from "./run.ts";
 
@@ -21,7 +22,8 @@ const FOLLOW_MS = 500;
 const TOPIC_TIMEOUT_MS = 2_000;
 const TOPIC_INTERVAL_MS = 100;
 
-export async function deployProgram(options: DeployOptions, context: CliContext): Promise<void> {
+export async function deployProgram(given: DeployOptions, context: CliContext): Promise<void> {
+  const { options, settings } = await withStreamConfig(given, context);
   const { file } = options;
   const name = applicationIdOf(options.name, file, "--name");
   const text = await programText(file, context);
@@ -33,7 +35,7 @@ export async function deployProgram(options: DeployOptions, context: CliContext)
   }
   await check(text, { file, name }, context);
   await withDeployments(options, context, async (cluster) => {
-    const version = await storePrograms(cluster, deployment(name, text, flagsOf(options)));
+    const version = await storePrograms(cluster, deployment(name, text, flagsOf(options, settings)));
     await untilStarted(cluster, { name, version }, context);
   });
 }
@@ -76,16 +78,21 @@ export async function withDeployments<T>(
   });
 }
 
-function flagsOf(options: DeployOptions): ProgramFlags {
-  const { guarantee, deadLetterTopic, commitInterval, sessionTimeout, standbyReplicas, registry } = options;
-  return {
-    guarantee,
-    "commit-interval": `${commitInterval}ms`,
-    "session-timeout": `${sessionTimeout}ms`,
-    "standby-replicas": String(standbyReplicas),
-    ...(deadLetterTopic === undefined ? {} : { "dead-letter-topic": deadLetterTopic }),
-    ...(registry === undefined ? {} : { registry }),
-  };
+/** A broker joins each flag and its value with "=", and gives a flag without a value alone. */
+function flagsOf(options: DeployOptions, settings: readonly (readonly [string, string])[]): ProgramFlags {
+  const ms = (time: number | undefined) => time === undefined ? undefined : `${time}ms`;
+  const flags = Object.entries({
+    guarantee: options.guarantee,
+    "commit-interval": ms(options.commitInterval),
+    "session-timeout": ms(options.sessionTimeout),
+    "idle-timeout": ms(options.idleTimeout),
+    "standby-replicas": options.standbyReplicas?.toString(),
+    "dead-letter-topic": options.deadLetterTopic,
+    "late-topic": options.lateTopic,
+    "accept-state-changes": options.acceptStateChanges ? "" : undefined,
+    registry: options.registry,
+  }).filter(([, value]) => value !== undefined);
+  return Object.fromEntries([...flags, ...settings.map(([name, value]) => [`set=${name}`, value])]);
 }
 
 async function untilStarted(

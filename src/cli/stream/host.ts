@@ -35,6 +35,7 @@ export function startPrograms(
     brokerId: node.id,
     replicationFactor: config.get("offsets.topic.replication.factor"),
     openClient: () => node.openClient("sluice-stream-programs"),
+    onFailing: (name, isFailing) => node.noteProgram(name, isFailing),
     start: async (program, onLine) => {
       const given = await access.of(program.deployedBy);
       return startProgram(program, given, { limits, routes: routes(), onLine }, context);
@@ -57,7 +58,9 @@ export function startProgram(
   let child: ChildProcess;
   try {
     const words = writeFiles(folder, program, access, process);
-    child = process.startAgain(words, { [LIMITS_VARIABLE]: JSON.stringify({ ...limits, routes }) });
+    child = process.startAgain(words, { [LIMITS_VARIABLE]: JSON.stringify({ ...limits, routes }) }, {
+      isGroup: true,
+    });
   } catch (error) {
     disk.remove(folder);
     throw error;
@@ -89,6 +92,8 @@ function writeFiles(
   process.writeOwnFile(config, formatProperties(settings));
   return [
     ...["stream", "run", program, `--application-id=${name}`, "--config", config, "-b", bootstrap],
-    ...Object.entries(flags).map(([flag, value]) => `--${flag}=${value}`),
+    ...Object.entries(flags).map(([flag, value]) =>
+      value === "" && !flag.includes("=") ? `--${flag}` : `--${flag}=${value}`
+    ),
   ];
 }

@@ -1,21 +1,25 @@
 /** `sluice stream test`. */
 
-import { ByteWriter, encodeUtf8 } from "../../core/bytes.ts";
+import { ByteWriter } from "../../core/bytes.ts";
 import { messageOf, UsageError } from "../../core/errors.ts";
 import { savedText } from "../../core/text_file.ts";
 import { LocalRun } from "../../stream/local_run.ts";
+import { lateReason } from "../../stream/runtime/late_records.ts";
 import { topologyOf } from "../../stream/subtopologies.ts";
 import type { AnySerde } from "../../stream/serde.ts";
-import { internalTopics, topicsRead, type Topology } from "../../stream/topology.ts";
+import { internalTopics, matches, serdesOfSource, topicsRead, type Topology } from "../../stream/topology.ts";
 import { defineCommand, type ValuesOf } from "../command.ts";
+import { connectionFlags, type ConnectionOptions } from "../connect.ts";
 import { recordPrinter } from "../consume/format.ts";
 import { template } from "../consume/format_values.ts";
 import { type CliContext, complain, ExitCode, sayLine } from "../context.ts";
 import { linesOf } from "../lines.ts";
 import { argument, duration, message, option, optional, string, withDefault } from "../options.ts";
 import { withoutMark } from "../produce/byte_order_mark.ts";
-import { JsonPart, jsonRecord, type WithSchemas } from "../produce/json_record.ts";
+import { jsonRecord, type WithSchemas } from "../produce/json_record.ts";
 import { callsIn, loadProgram, placed } from "./load_program.ts";
+import { PrintedValues } from "./printed_values.ts";
+import { idleTimeoutFlag, programFlags } from "./run_command.ts";
 
 const flags = {
   file: argument(string({ metavar: "FILE" })),
@@ -32,6 +36,8 @@ const flags = {
     }),
     0,
   ),
+  idleTimeout: idleTimeoutFlag,
+  registry: programFlags.registry,
   format: withDefault(
     option("--format", template, {
       description:
@@ -41,12 +47,13 @@ const flags = {
   ),
 };
 
-type Options = ValuesOf<typeof flags>;
+type Options = ValuesOf<typeof flags> & ConnectionOptions;
 
 export const testCommand = defineCommand({
   options: flags,
+  sharedOptions: connectionFlags,
   description:
-    message`Runs a program over records, one JSON object a line as sluice consume --format json prints them, and prints what it writes to topics. No broker is needed. The clock shows the time of the newest record. Ends with 1 when the program fails for a record.`,
+    message`Runs a program over records, one JSON object a line as sluice consume --format json prints them, and prints what it writes to topics. No broker is needed, except for the schemas of printed Protobuf records. The clock shows the time of the newest record. Ends with 1 when the program fails for a record.`,
   examples: [
     ["sluice stream test app.ts --input orders.jsonl", "What the program makes of these records"],
     [
@@ -78,41 +85,39 @@ function topicNamedIn(line: string): unknown {
 }
 
 /** Returns what finds the topic of a line: it may name one, as those of `sluice consume --format json` do. */
-function topicFinder(topics: readonly string[], otherwise: string | undefined): (line: string) => string {
+function topicFinder(topology: Topology, otherwise: string | undefined): (line: string) => string {
+  const internal = internalTopics(topology);
+  const topics = [...topicsRead(topology)].filter((topic) => !internal.has(topic));
+  const patterns = topology.subtopologies.flatMap((one) => one.patterns);
+  const isRead = (topic: string) =>
+    topics.includes(topic) || patterns.some((one) => matches(topology, one, topic));
   return (line) => {
     const named = topicNamedIn(line);
     const topic = typeof named === "string"
       ? named
-      : otherwise ?? (topics.length === 1 ? topics[0] : undefined);
-    if (topic !== undefined && topics.includes(topic)) return topic;
+      : otherwise ?? (topics.length === 1 && patterns.length === 0 ? topics[0] : undefined);
+    if (topic !== undefined && isRead(topic)) return topic;
     const found = topic === undefined ? "the record names no topic" : `the program does not read "${topic}"`;
-    throw new UsageError(`${found}; wanted ${topics.join(" or ")}`);
+    throw new UsageError(`${found}; wanted ${[...topics, ...patterns].join(" or ")}`);
   };
 }
 
 /** JSON stands for what has a schema: `sluice consume --format json` prints it as `decodedKey` and `decodedValue`. */
-function schemasOf(topic: string, { globalTables, subtopologies }: Topology): WithSchemas {
-  const nodes = subtopologies.flatMap((one) => one.nodes);
-  const serdes = globalTables.find((table) => table.topic === topic) ??
-    nodes.find(({ source }) => source?.name === topic)?.serdes;
+function schemasOf(topic: string, topology: Topology): WithSchemas {
+  const serdes = serdesOfSource(topology, topic);
   const hasSchema = (serde: AnySerde | undefined) => serde?.beforeReading !== undefined;
   return { key: hasSchema(serdes?.keySerde), value: hasSchema(serdes?.valueSerde) };
-}
-
-function bytesOf(part: Uint8Array | JsonPart | null): Uint8Array | null {
-  return part instanceof JsonPart ? encodeUtf8(part.json) : part;
 }
 
 async function run(options: Options, context: CliContext): Promise<number> {
   const topology = topologyOf(await loadProgram(options.file, context), "test");
   const internal = internalTopics(topology);
-  const topicOf = topicFinder(
-    [...topicsRead(topology)].filter((topic) => !internal.has(topic)),
-    options.topic,
-  );
+  const topicOf = topicFinder(topology, options.topic);
   const printRecord = recordPrinter({ format: options.format, nullMarker: "" });
   const output = new ByteWriter();
   const problems: unknown[] = [];
+  const late: string[] = [];
+  const printed = new PrintedValues(options, context);
   const offsets = new Map<string, number>();
   const program = new LocalRun(topology, {
     wallMs: 0,
@@ -123,6 +128,8 @@ async function run(options: Options, context: CliContext): Promise<number> {
       printRecord(output, { offset, ...record }, { topic, partition: 0 });
     },
     failed: ({ error }) => void problems.push(error),
+    late: (record) => void late.push(lateReason(record)),
+    idleTimeoutMs: options.idleTimeout ?? null,
   });
 
   let hasFailed = false;
@@ -131,6 +138,7 @@ async function run(options: Options, context: CliContext): Promise<number> {
     await act().catch((error) => problems.push(error));
     await context.process.stdout.write(output.toBytes());
     output.reset();
+    for (const reason of late.splice(0)) await sayLine(context, `${what}: the record is ${reason}`);
     hasFailed ||= problems.length > 0;
     for (const problem of problems.splice(0)) {
       await complain(context, `${what}: ${messageOf(problem)}`);
@@ -148,7 +156,12 @@ async function run(options: Options, context: CliContext): Promise<number> {
         schemasOf(topic, topology),
       );
       if (timestamp > program.wallMs) await program.tick(Number(timestamp));
-      await program.process(topic, { key: bytesOf(key), value: bytesOf(value), headers, timestamp });
+      await program.process(topic, {
+        key: await printed.bytesOf(key, { line, topic, part: "key" }),
+        value: await printed.bytesOf(value, { line, topic, part: "value" }),
+        headers,
+        timestamp,
+      });
     });
   }
   await attempt("--advance", () => program.tick(program.wallMs + options.advance));

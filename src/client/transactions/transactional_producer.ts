@@ -35,6 +35,11 @@ export class TransactionalProducer {
     return new TransactionalProducer(cluster, options, await Transaction.begin(cluster, options));
   }
 
+  /** The transaction timeout that the coordinator has accepted, in milliseconds. */
+  get timeoutMs(): number {
+    return this.#transaction.timeoutMs;
+  }
+
   /** Begins a transaction. The brokers learn of it with its first record. */
   begin(): void {
     assert(!this.#isOpen, "a transaction begins after the end of the one before");

@@ -11,6 +11,7 @@ import { produceRoute } from "./records/produce.ts";
 import { transactionRoute } from "./records/transactions.ts";
 import { streamRoute } from "./records/stream.ts";
 import type { Route } from "./route.ts";
+import { queryStoreRoute } from "./streams/query.ts";
 import { alterTopicRoute, createTopicRoute, deleteTopicRoute } from "./topics/change.ts";
 import { describePartitionRoute, describeTopicRoute, listTopicsRoute } from "./topics/routes.ts";
 
@@ -37,4 +38,5 @@ export const routes: readonly Route[] = [
   clusterStatusRoute,
   assignmentPlanRoute,
   rebalanceRoute,
+  queryStoreRoute,
 ];

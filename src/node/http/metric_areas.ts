@@ -1,6 +1,11 @@
 /** The metrics of a node for whoever documents or checks them. */
 
-import { groupTotalMetrics, replicationMetrics, transactionMetrics } from "../../broker/metrics/catalog.ts";
+import {
+  groupTotalMetrics,
+  programMetrics,
+  replicationMetrics,
+  transactionMetrics,
+} from "../../broker/metrics/catalog.ts";
 import * as catalog from "../../metrics/catalog.ts";
 import type { Metric } from "../../metrics/catalog.ts";
 
@@ -19,6 +24,7 @@ export const metricAreas: readonly (readonly [string, readonly Metric[]])[] = [
   ["Storage", catalog.storageMetrics],
   ["Groups", [groupsByState!, ...catalog.groupMetrics, ...catalog.groupPartitionMetrics, ...groupCounts]],
   ["Transactions", transactionMetrics],
+  ["Stream programs", programMetrics],
   ["Metadata quorum", catalog.quorumMetrics],
   ["Gossip between nodes", catalog.gossipMetrics],
   ["Controller", [...catalog.activeControllerMetrics, ...catalog.controllerMetrics]],

@@ -31,5 +31,6 @@ export function bunPlatform(): Platform {
     startHelper: startNodeHelper,
     http: http1(network),
     aws: awsProviders,
+    databases: async () => await (await import("./sqlite.ts")).sqliteDatabases(),
   };
 }

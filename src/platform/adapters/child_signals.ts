@@ -17,3 +17,14 @@ export function signalChild(child: Child, signal: ChildSignal, system: string = 
   else if (signal === "SIGTERM") child.endInput();
   else throw new Error(`cannot send ${signal}: Windows does not support pausing a process`);
 }
+
+export const hasProcessGroups = process.platform !== "win32";
+
+/** Kills what is left of the process group of a child that has ended. */
+export function killGroup(pid: number | undefined): void {
+  try {
+    if (hasProcessGroups && pid !== undefined) process.kill(-pid, "SIGKILL");
+  } catch {
+    // Nothing is left.
+  }
+}

@@ -38,5 +38,6 @@ export function denoPlatform(): Platform {
       : {}),
     http: denoHttp,
     aws: awsProviders,
+    databases: async () => await (await import("./sqlite.ts")).sqliteDatabases(),
   };
 }

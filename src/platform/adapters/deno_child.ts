@@ -2,7 +2,7 @@
 
 import type { ChildProcess, ChildSignal } from "../process.ts";
 import { readerOf } from "./child_output.ts";
-import { signalChild } from "./child_signals.ts";
+import { hasProcessGroups, killGroup, signalChild } from "./child_signals.ts";
 import { programEntry, runningExecutable } from "./program_entry.ts";
 
 /** Once an upgrade has replaced the file, systems give another path, which leads nowhere. */
@@ -17,8 +17,9 @@ function thisProgram(): readonly [string, ...string[]] {
 export function startDenoAgain(
   args: readonly string[],
   environment: Readonly<Record<string, string>>,
+  { isGroup = false }: { readonly isGroup?: boolean } = {},
 ): ChildProcess {
-  return start([...thisProgram(), ...args], environment);
+  return start([...thisProgram(), ...args], environment, isGroup);
 }
 
 /** See `Platform.startHelper`. */
@@ -30,6 +31,7 @@ export function startDenoHelper(args: readonly string[]): ChildProcess {
 function start(
   [command, ...args]: readonly string[],
   environment: Readonly<Record<string, string>>,
+  isGroup = false,
 ): ChildProcess {
   const child = new Deno.Command(command!, {
     args,
@@ -37,11 +39,13 @@ function start(
     stdin: "piped",
     stdout: "piped",
     stderr: "piped",
+    detached: isGroup && hasProcessGroups,
   }).spawn();
   const input = child.stdin.getWriter();
   let hasEnded = false;
   const ended = child.status.then(({ code }) => {
     hasEnded = true;
+    if (isGroup) killGroup(child.pid);
     return code;
   });
   const kill = (signal: ChildSignal) => {

@@ -27,5 +27,6 @@ export function nodePlatform(): Platform {
     startHelper: startNodeHelper,
     http: nodeHttp,
     aws: awsProviders,
+    databases: async () => await (await import("./sqlite.ts")).sqliteDatabases(),
   };
 }

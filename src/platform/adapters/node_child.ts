@@ -5,7 +5,7 @@ import { constants } from "node:os";
 import process from "node:process";
 import type { ChildProcess } from "../process.ts";
 import { readerOf } from "./child_output.ts";
-import { signalChild } from "./child_signals.ts";
+import { hasProcessGroups, killGroup, signalChild } from "./child_signals.ts";
 import { programEntry, runningExecutable } from "./program_entry.ts";
 
 /** Where the files of a program that Bun compiled seem to be. */
@@ -24,8 +24,9 @@ function thisProgram(): readonly string[] {
 export function startNodeAgain(
   args: readonly string[],
   environment: Readonly<Record<string, string>>,
+  { isGroup = false }: { readonly isGroup?: boolean } = {},
 ): ChildProcess {
-  return start([...thisProgram(), ...args], environment);
+  return start([...thisProgram(), ...args], environment, isGroup);
 }
 
 /** See `Platform.startHelper`. It gets no options of the runtime, which may be those of a debugger or test runner. */
@@ -38,11 +39,14 @@ export function startNodeHelper(args: readonly string[]): ChildProcess {
 function start(
   [command, ...args]: readonly string[],
   environment: Readonly<Record<string, string>>,
+  isGroup = false,
 ): ChildProcess {
   const child = spawn(command!, args, {
     env: { ...process.env, ...environment },
     stdio: ["pipe", "pipe", "pipe"],
+    detached: isGroup && hasProcessGroups,
   });
+  if (isGroup) child.on("exit", () => killGroup(child.pid));
   // Writes to a process that has ended may fail.
   child.stdin.on("error", () => {});
   const ended = new Promise<number>((resolve) => {

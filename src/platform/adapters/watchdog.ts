@@ -7,6 +7,7 @@ import * as fs from "node:fs";
 import { setPriority } from "node:os";
 import process from "node:process";
 import { Worker } from "node:worker_threads";
+import { killGroup } from "./child_signals.ts";
 
 export interface WatchLimits {
   /** The most memory of the process, in bytes. */
@@ -34,7 +35,13 @@ const WATCH = `
 const fs = require("node:fs");
 const { beats, maxMemoryBytes, maxBusyMs, maxSilenceMs, intervalMs, graceMs, mark, place, listens } =
   require("node:worker_threads").workerData;
-const kill = () => process.kill(process.pid, "SIGKILL");
+const kill = () => {
+  try {
+    process.kill(listens ? -process.pid : process.pid, "SIGKILL");
+  } catch {
+    process.kill(process.pid, "SIGKILL");
+  }
+};
 const end = (failure, limit) => {
   try {
     fs.writeSync(2, "\\n" + mark + JSON.stringify({ failure, limit, place: place?.[0] }) + "\\n");
@@ -80,7 +87,11 @@ else require("node:worker_threads").parentPort.postMessage("watching");
  * It calls `stop` when standard input has ended; a signal would kill the process on Windows.
  */
 export function watchThisProcess(limits: WatchLimits, mark: string, stop: () => void): void {
-  watch({ ...limits, mark, listens: true }, INTERVAL_MS).on("message", stop).unref();
+  watch({ ...limits, mark, listens: true }, INTERVAL_MS).on("message", () => {
+    // The broker may have died, and cannot end the processes that this one has started.
+    process.on("exit", () => killGroup(process.pid));
+    stop();
+  }).unref();
 }
 
 /** A process that does jobs, as {@link watchJobs} sees it. */

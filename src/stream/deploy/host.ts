@@ -26,6 +26,8 @@ export interface HostParts {
   /** Opens a client with the rights of the broker, which the host closes. */
   readonly openClient: () => Cluster;
   readonly start: KeeperParts["start"];
+  /** Called with each state of a program, and with null when it has been stopped. */
+  readonly onFailing: (name: string, isFailing: boolean | null) => void;
 }
 
 /** The programs to stop and to start, so that each active one runs in its newest version. */
@@ -131,6 +133,7 @@ export class ProgramHost {
   }
 
   #report(name: string, status: InstanceStatus | null): void {
+    this.#parts.onFailing(name, status && status.state === "failing");
     this.#write(PROGRAMS_TOPIC, report(name, this.#parts.brokerId, status));
   }
 

@@ -39,7 +39,11 @@ export class Branches<K, V> {
       throw new UsageError("a branch after the default one gets no record");
     }
     this.#predicates.push(predicate);
-    const node = this.#made.program.add([this.#node], { kind: "branch", make: passing });
+    const node = this.#made.program.add([this.#node], {
+      kind: "branch",
+      code: predicate ?? undefined,
+      make: passing,
+    });
     return new classes.KStream({ ...this.#made, node });
   }
 }

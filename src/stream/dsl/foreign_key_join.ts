@@ -49,7 +49,7 @@ export function joinByForeignKey(
   });
   program.add([subscriptions], { sink: asked, make: writing(asked, askedSerdes) });
   const answers = [
-    program.add([program.add([], { source: asked, make: reading(asked, askedSerdes) })], {
+    program.add([program.add([], { source: asked, make: reading(askedSerdes) })], {
       kind,
       stores: [store, ...ofRight.stores],
       make: answeringSubscriptions(store, ofRight),
@@ -62,7 +62,7 @@ export function joinByForeignKey(
   });
   program.copartitioned.push([...right.topics, asked], [...left.topics, answered]);
 
-  const source = program.add([], { source: answered, make: reading(answered, answeredSerdes) });
+  const source = program.add([], { source: answered, make: reading(answeredSerdes) });
   const node = program.add([source], {
     kind,
     stores: [...ofLeft.stores],

@@ -1,9 +1,11 @@
 /** The records of a stream, grouped by key for aggregates. */
 
+import { UsageError } from "../../core/errors.ts";
 import { aggregating, type Aggregation, checkedInitializer, firstOf } from "../steps/aggregates.ts";
 import { classes } from "./classes.ts";
 import { CogroupedStream } from "./cogrouped_stream.ts";
 import type { KTable } from "./ktable.ts";
+import { checked } from "./options.ts";
 import type { StoreOptions, StreamParts } from "./parts.ts";
 import { partitionedByKey } from "./repartition.ts";
 import { aggregateOf } from "./table_of.ts";
@@ -69,13 +71,19 @@ export class GroupedStream<K, V> {
     size: Duration,
     options: WindowOptions & { readonly advance?: Duration } = {},
   ): WindowedStream<K, V> {
-    return this.windowedBy(hopping(size, options.advance ?? size, options));
+    const { advance = size, ...others } = checked("window", options, ["grace", "emit", "advance"]);
+    return this.windowedBy(hopping(size, advance, others));
   }
 
   /** Aggregates each window separately. */
   windowedBy(windows: SessionWindows): SessionWindowedStream<K, V>;
   windowedBy(windows: Exclude<Windows, SessionWindows>): WindowedStream<K, V>;
   windowedBy(windows: Windows): SessionWindowedStream<K, V> | WindowedStream<K, V> {
+    if (!["time", "sliding", "session"].includes(windows?.kind)) {
+      throw new UsageError(
+        "windowedBy: expected the result of tumbling, hopping, sliding, session or unlimited",
+      );
+    }
     const placed = this.#partitioned();
     return windows.kind === "session"
       ? new SessionWindowedStream(placed, windows)
@@ -97,6 +105,7 @@ export class GroupedStream<K, V> {
       kind,
       options,
       isOfValues: aggregation.initial === null,
+      code: aggregation.add,
       make: (state) => aggregating(state, aggregation),
     }));
   }

@@ -37,7 +37,7 @@ function regroup(
   };
   const grouped = program.add([table.node], { make: regrouping(mapper, serdes.keySerde) });
   program.add([grouped], { sink: topic, make: writing(topic, serdes) });
-  const node = program.add([], { source: topic, make: reading(topic, serdes) });
+  const node = program.add([], { source: topic, make: reading(serdes) });
   return { program, label, node, keySerde, valueSerde, topics: [topic] };
 }
 
@@ -106,6 +106,7 @@ export class GroupedTable<K, V> {
       kind,
       options,
       isOfValues: aggregation.initial === null,
+      code: aggregation.add,
       make: (state) => aggregatingRows(state, aggregation),
     }));
   }

@@ -1,9 +1,10 @@
 /** A stream of records. */
 
+import { UsageError } from "../../core/errors.ts";
 import type { MakeStep } from "../node.ts";
 import { serdeAt } from "../schemas.ts";
 import { serdeAfter } from "../serde.ts";
-import { type AsyncOptions, concurrencyOf, mappingLater } from "../steps/asynchronous.ts";
+import { type AsyncOptions, mappingLater } from "../steps/asynchronous.ts";
 import { stepOfProcessor } from "../steps/processors.ts";
 import {
   filtering,
@@ -16,12 +17,13 @@ import {
   selectingKeys,
 } from "../steps/stateless.ts";
 import type { Joiner } from "../steps/stream_joins.ts";
-import { checkedTopic, writing } from "../steps/topics.ts";
+import { checkedTopic, type Partitioner, writing } from "../steps/topics.ts";
 import { Branches } from "./branches.ts";
 import { classes } from "./classes.ts";
 import type { GlobalKTable } from "./global_ktable.ts";
 import type { GroupedStream } from "./grouped_stream.ts";
 import type { KTable } from "./ktable.ts";
+import { checked, HISTORY_OPTIONS, SERDE_OPTIONS } from "./options.ts";
 import { chosenSerdes, type HistoryOptions, parts, type SerdeOptions, type StreamParts } from "./parts.ts";
 import {
   type Processor,
@@ -29,6 +31,7 @@ import {
   type ProcessorStores,
   storesOf,
   type ValueProcessor,
+  type Yielded,
 } from "./processor.ts";
 import { partitionedByKey, repartition } from "./repartition.ts";
 import { joinStreams, type JoinWindows } from "./stream_join.ts";
@@ -43,7 +46,14 @@ export interface GroupOptions<K, V> extends SerdeOptions<K, V> {
   readonly name?: string;
 }
 
-export interface RepartitionOptions<K, V> extends GroupOptions<K, V> {
+export interface PartitionerOptions<K, V> {
+  /** Returns the partition of a record, from 0 to `count - 1`. Otherwise the murmur2 hash of its key decides. */
+  readonly partitioner?: (value: V, key: K, count: number) => number;
+}
+
+const ASYNC_OPTIONS = ["concurrency", "timeout"];
+
+export interface RepartitionOptions<K, V> extends GroupOptions<K, V>, PartitionerOptions<K, V> {
   /** As many as its sources have when left out. */
   readonly partitions?: number;
 }
@@ -63,22 +73,22 @@ export class KStream<K, V> {
   filter<W extends V>(predicate: (value: V, key: K) => value is W): KStream<K, W>;
   filter(predicate: (value: V, key: K) => boolean): KStream<K, V>;
   filter(predicate: (value: V, key: K) => boolean): KStream<K, V> {
-    return this.#then("filter", filtering(predicate, true));
+    return this.#then({ kind: "filter", code: predicate, make: filtering(predicate, true) });
   }
 
   /** Drops the records for which `predicate` returns true. */
   filterNot(predicate: (value: V, key: K) => boolean): KStream<K, V> {
-    return this.#then("filterNot", filtering(predicate, false));
+    return this.#then({ kind: "filterNot", code: predicate, make: filtering(predicate, false) });
   }
 
   /** Replaces each record. A later aggregate or join sends the records through a repartition topic. */
   map<K2, V2>(mapper: (value: V, key: K) => readonly [K2, V2]): KStream<K2, V2> {
-    return this.#then("map", mapping(mapper), "key", "value");
+    return this.#then({ kind: "map", code: mapper, make: mapping(mapper) }, "key", "value");
   }
 
   /** Replaces each value. Keys stay, so a later aggregate or join needs no repartition topic. */
   mapValues<V2>(mapper: (value: V, key: K) => V2): KStream<K, V2> {
-    return this.#then("mapValues", mappingValues(mapper), "value");
+    return this.#then({ kind: "mapValues", code: mapper, make: mappingValues(mapper) }, "value");
   }
 
   /**
@@ -89,33 +99,49 @@ export class KStream<K, V> {
     mapper: (value: V, key: K) => Promise<readonly [K2, V2]>,
     options: AsyncOptions = {},
   ): KStream<K2, V2> {
-    return this.#then("mapAsync", mappingLater(mapper, concurrencyOf(options)), "key", "value");
+    return this.#then(
+      {
+        kind: "mapAsync",
+        code: mapper,
+        make: mappingLater(mapper, checked("mapAsync", options, ASYNC_OPTIONS)),
+      },
+      "key",
+      "value",
+    );
   }
 
   /** Replaces each value as {@link mapAsync} does. Keys stay. */
   mapValuesAsync<V2>(mapper: (value: V, key: K) => Promise<V2>, options: AsyncOptions = {}): KStream<K, V2> {
     const mapped = async (value: V, key: K) => [key, await mapper(value, key)] as const;
-    return this.#then("mapValuesAsync", mappingLater(mapped, concurrencyOf(options)), "value", "content");
+    return this.#then(
+      {
+        kind: "mapValuesAsync",
+        code: mapper,
+        make: mappingLater(mapped, checked("mapValuesAsync", options, ASYNC_OPTIONS)),
+      },
+      "value",
+      "content",
+    );
   }
 
   /** Replaces each record with any number of records. */
   flatMap<K2, V2>(mapper: (value: V, key: K) => Iterable<readonly [K2, V2]>): KStream<K2, V2> {
-    return this.#then("flatMap", flatMapping(mapper), "key", "value");
+    return this.#then({ kind: "flatMap", code: mapper, make: flatMapping(mapper) }, "key", "value");
   }
 
   /** Replaces each value with any number of values, all with the same key. */
   flatMapValues<V2>(mapper: (value: V, key: K) => Iterable<V2>): KStream<K, V2> {
-    return this.#then("flatMapValues", flatMappingValues(mapper), "value");
+    return this.#then({ kind: "flatMapValues", code: mapper, make: flatMappingValues(mapper) }, "value");
   }
 
   /** Replaces each key. A later aggregate or join sends the records through a repartition topic. */
   selectKey<K2>(mapper: (value: V, key: K) => K2): KStream<K2, V> {
-    return this.#then("selectKey", selectingKeys(mapper), "key");
+    return this.#then({ kind: "selectKey", code: mapper, make: selectingKeys(mapper) }, "key");
   }
 
   /** Calls `look` with each record, and passes the record on. */
   peek(look: (value: V, key: K) => void): KStream<K, V> {
-    return this.#then("peek", peeking(look), "content");
+    return this.#then({ kind: "peek", code: look, make: peeking(look) }, "content");
   }
 
   /** Calls `look` with each record. After a crash it is called again for the last ones. */
@@ -149,10 +175,16 @@ export class KStream<K, V> {
    * a key.
    */
   repartition(options: RepartitionOptions<K, V> = {}): KStream<K, V> {
-    const { name, partitions } = options;
+    const { name, partitions, partitioner } = checked("repartition", options, [
+      ...SERDE_OPTIONS,
+      "name",
+      "partitions",
+      "partitioner",
+    ]);
     return new KStream(repartition(this[parts], {
       name,
       purpose: "repartitioned",
+      partitioner: partitioner as Partitioner | undefined,
       ...(partitions === undefined ? {} : { partitions }),
       ...chosenSerdes(options, this[parts]),
     }));
@@ -166,11 +198,12 @@ export class KStream<K, V> {
     mapper: (value: V, key: K) => K2,
     options: GroupOptions<NoInfer<K2>, V> = {},
   ): GroupedStream<K2, V> {
-    return this.selectKey(mapper).groupByKey(options);
+    return this.selectKey(mapper).groupByKey(checked("groupBy", options, [...SERDE_OPTIONS, "name"]));
   }
 
   /** Groups the records by their key, for an aggregate. Drops records without a key. */
   groupByKey(options: GroupOptions<K, V> = {}): GroupedStream<K, V> {
+    checked("groupByKey", options, [...SERDE_OPTIONS, "name"]);
     return new classes.GroupedStream({ ...this[parts], ...chosenSerdes(options, this[parts]) }, options.name);
   }
 
@@ -179,6 +212,7 @@ export class KStream<K, V> {
    * removes the row, and one without a key is dropped. The rows are in a store with a changelog.
    */
   toTable(options: HistoryOptions<K, V> = {}): KTable<K, V> {
+    checked("toTable", options, HISTORY_OPTIONS);
     const placed = partitionedByKey(this[parts], { purpose: "toTable" });
     return new classes.KTable(tableOf(placed, { ...options, kind: "toTable", isKept: true }));
   }
@@ -236,19 +270,22 @@ export class KStream<K, V> {
     return this.#join("outer", other, [joiner, windows]);
   }
 
-  /** Runs custom code with its own stores and timers. Each store has a changelog. */
-  process<K2 = K, V2 = V, S extends ProcessorStores = Record<never, never>>(
-    processor: Processor<K, V, K2, V2, S>,
+  /**
+   * Runs custom code with its own stores and timers. Each store has a changelog. When the function for the records is a
+   * generator, the records that it yields are passed on, and give the result its types.
+   */
+  process<K2 = K, V2 = V, S extends ProcessorStores = Record<never, never>, R = void>(
+    processor: Processor<K, V, K2, V2, S, R>,
     options: ProcessorOptions<S> = {},
-  ): KStream<K2, V2> {
+  ): KStream<Yielded<R, "key", K2>, Yielded<R, "value", V2>> {
     return this.#after(this.#process(processor, options, false), "key", "value");
   }
 
   /** As {@link process} for code that keeps the keys, so that a later aggregate or join needs no repartition topic. */
-  processValues<V2 = V, S extends ProcessorStores = Record<never, never>>(
-    processor: ValueProcessor<K, V, V2, S>,
+  processValues<V2 = V, S extends ProcessorStores = Record<never, never>, R = void>(
+    processor: ValueProcessor<K, V, V2, S, R>,
     options: ProcessorOptions<S> = {},
-  ): KStream<K, V2> {
+  ): KStream<K, Yielded<R, "value", V2>> {
     return this.#after(this.#process(processor, options, true), "value", "content");
   }
 
@@ -256,7 +293,11 @@ export class KStream<K, V> {
    * Writes the records to a topic, or each record to the topic that `topic` returns for it. A record without a value is
    * a tombstone there.
    */
-  to(topic: string | ((value: V, key: K) => string), options: SerdeOptions<K, V> = {}): void {
+  to(
+    topic: string | ((value: V, key: K) => string),
+    options: SerdeOptions<K, V> & PartitionerOptions<K, V> = {},
+  ): void {
+    const { partitioner } = checked("to", options, [...SERDE_OPTIONS, "partitioner"]);
     const { program, node, keySerde, valueSerde, hasSourceKey, hasSourceValue } = this[parts];
     const place = { schemas: program.schemas, topic: typeof topic === "string" ? topic : null };
     const given = chosenSerdes(options, this[parts]);
@@ -266,6 +307,7 @@ export class KStream<K, V> {
     };
     const make = writing(typeof topic === "string" ? { name: topic } : topic as never, {
       ...serdes,
+      partitioner: partitioner as Partitioner | undefined,
       hasSourceKey: hasSourceKey && serdes.keySerde === keySerde,
       hasSourceValue: hasSourceValue && serdes.valueSerde === valueSerde,
     });
@@ -283,10 +325,12 @@ export class KStream<K, V> {
     keepsKeys: boolean,
   ): StreamParts["node"] {
     const { program, node } = this[parts];
-    const stores = storesOf(this[parts], options.stores ?? {});
+    const stores = storesOf(this[parts], checked("process", options, ["stores"]).stores ?? {});
     const make = stepOfProcessor(processor as Parameters<typeof stepOfProcessor>[0], stores, keepsKeys);
     return program.add([node], {
       kind: keepsKeys ? "processValues" : "process",
+      code: processor as object,
+      hasTimers: true,
       stores: Object.values(stores),
       make,
     });
@@ -294,11 +338,14 @@ export class KStream<K, V> {
 
   /** Adds an operator. `changed` names what it replaces; "content" means that it may change objects in place. */
   #then<K2, V2>(
-    kind: string,
-    make: MakeStep,
+    operator: { readonly kind: string; readonly code: unknown; readonly make: MakeStep },
     ...changed: ("key" | "value" | "content")[]
   ): KStream<K2, V2> {
-    return this.#after(this[parts].program.add([this[parts].node], { kind, make }), ...changed);
+    const { kind, code, make } = operator;
+    if (typeof code !== "function") {
+      throw new UsageError(`${kind}: its argument has the type ${typeof code}; expected a function`);
+    }
+    return this.#after(this[parts].program.add([this[parts].node], { kind, code, make }), ...changed);
   }
 
   #after<K2, V2>(node: StreamParts["node"], ...changed: ("key" | "value" | "content")[]): KStream<K2, V2> {
@@ -317,7 +364,11 @@ export class KStream<K, V> {
 
   #join<R>(kind: "inner" | "left" | "outer", other: unknown, how: readonly unknown[]): KStream<K, R> {
     const joined = other instanceof KStream
-      ? joinStreams(this[parts], other[parts], { kind, join: how[0] as Joiner, ...how[1] as JoinWindows })
+      ? joinStreams(this[parts], other[parts], {
+        kind,
+        join: how[0] as Joiner,
+        ...checked("join", how[1] as JoinWindows, ["within", "before", "after", "grace", "store"]),
+      })
       : joinTable(this[parts], other as KTable<K, unknown>, {
         isLeft: kind === "left",
         how: how as Joiner[],

@@ -24,6 +24,7 @@ import { classes } from "./classes.ts";
 import { joinByForeignKey } from "./foreign_key_join.ts";
 import type { GroupedTable } from "./grouped_table.ts";
 import type { GroupOptions, KStream } from "./kstream.ts";
+import { checked, HISTORY_OPTIONS, SERDE_OPTIONS, STORE_OPTIONS } from "./options.ts";
 import { type AnyOptions, chosenSerdes, parts, type StoreOptions, type TableParts } from "./parts.ts";
 import { type ProcessorOptions, type ProcessorStores, storesOf, type ValueTransformer } from "./processor.ts";
 import { storeFor } from "./table_of.ts";
@@ -74,10 +75,10 @@ export class KTable<K, V> {
   }
 
   /** A record for each change. The value is null when a row was removed. */
-  toStream(): KStream<K, V>;
-  toStream<K2>(keySelector: (value: V, key: K) => K2): KStream<K2, V>;
+  toStream(): KStream<K, V | null>;
+  toStream<K2>(keySelector: (value: V | null, key: K) => K2): KStream<K2, V | null>;
   // deno-lint-ignore no-explicit-any -- The signatures above say what keys there are.
-  toStream(keySelector: ((value: V, key: K) => unknown) | null = null): KStream<any, V> {
+  toStream(keySelector: ((value: V | null, key: K) => unknown) | null = null): KStream<any, V | null> {
     const { program, node, label, topics, keySerde, valueSerde } = this[parts];
     return new classes.KStream({
       program,
@@ -95,7 +96,7 @@ export class KTable<K, V> {
   }
 
   /** Writes each change to a topic, which may be compacted: the removal of a row is a tombstone. */
-  to(topic: string, options: Parameters<KStream<K, V>["to"]>[1] = {}): void {
+  to(topic: string, options: Parameters<KStream<K, V | null>["to"]>[1] = {}): void {
     this.toStream().to(topic, options);
   }
 
@@ -107,7 +108,11 @@ export class KTable<K, V> {
     mapper: (value: V, key: K) => readonly [K2, V2],
     options: GroupOptions<NoInfer<K2>, NoInfer<V2>> = {},
   ): GroupedTable<K2, V2> {
-    return new classes.GroupedTable(this[parts], mapper, options);
+    return new classes.GroupedTable(
+      this[parts],
+      mapper,
+      checked("groupBy", options, [...SERDE_OPTIONS, "name"]),
+    );
   }
 
   /**
@@ -129,6 +134,7 @@ export class KTable<K, V> {
         name: made.program.nameOf(undefined, `${made.label}-suppress`),
         keySerde: innerOf(made.keySerde),
         valueSerde: listSerde(innerOf(made.valueSerde)),
+        layout: "suppressed changes",
         retentionMs: null,
         secondBytes: 4,
       }),
@@ -204,6 +210,7 @@ export class KTable<K, V> {
     options: StoreOptions<K, NoInfer<V2>>,
     stores: readonly StoreSpec[] = [],
   ): KTable<K, V2> {
+    checked(kind, options, kind === "transformValues" ? [...STORE_OPTIONS, "stores"] : STORE_OPTIONS);
     const former = this[parts];
     const usual = derivation.isFilter ? former : { ...former, valueSerde: serdeAfter(former.valueSerde) };
     const serdes = chosenSerdes(options, usual);
@@ -213,6 +220,7 @@ export class KTable<K, V> {
     if (isFilter) state.sendsPrevious = former.sendPrevious(false);
     const node = former.program.add([former.node], {
       kind,
+      ...kind === "transformValues" && { hasTimers: true },
       stores: state.store === null ? [...stores] : [state.store, ...stores],
       make: deriving(state, { ...derivation, isFilter }),
     });
@@ -253,7 +261,7 @@ export class KTable<K, V> {
       foreignKeyOf: first as ForeignKeyJoin["foreignKeyOf"],
       join: second as Joiner,
       isLeft,
-      options: third as AnyOptions | undefined ?? {},
+      options: checked("join", third as AnyOptions | undefined ?? {}, HISTORY_OPTIONS),
     }));
   }
 
@@ -265,7 +273,10 @@ export class KTable<K, V> {
     const left = this[parts];
     const { program } = left;
     const label = `${left.label}-${right.label}`;
-    const serdes = chosenSerdes(options, { ...left, valueSerde: serdeAfter(left.valueSerde) });
+    const serdes = chosenSerdes(checked("join", options, STORE_OPTIONS), {
+      ...left,
+      valueSerde: serdeAfter(left.valueSerde),
+    });
     if (mayLack !== "none") left.sendPrevious(true);
     if (mayLack === "both") right.sendPrevious(true);
     const state = this.#state("join", serdes, options);

@@ -1,9 +1,12 @@
 /** Custom code with its own stores and timers, for what no operator does. */
 
 import type { Program } from "../program.ts";
-import { jsonSerde, textSerde } from "../serde.ts";
+import { innerOf, jsonSerde, textSerde } from "../serde.ts";
 import type { Header } from "../records.ts";
 import type { TableStore } from "../steps/tables.ts";
+import type { StoreSpec } from "../stores/store.ts";
+import { type TimeStore, timeStore } from "../stores/time_store.ts";
+import { checked, HISTORY_OPTIONS, STORE_OPTIONS } from "./options.ts";
 import {
   type AnyOptions,
   chosenSerdes,
@@ -12,7 +15,7 @@ import {
   type StoreOptions,
 } from "./parts.ts";
 import { storeFor } from "./table_of.ts";
-import type { Duration } from "./windows.ts";
+import { type Duration, msOf } from "./windows.ts";
 
 export interface ProcessorRecord<K, V> {
   readonly key: K;
@@ -40,6 +43,18 @@ export interface VersionedStateStore<K, V> extends Pick<StateStore<K, V>, "put" 
   get(key: K, asOfMs?: number): V | null;
 }
 
+/** The rows of a processor that have a key and a time. They expire when they are older than the retention. */
+export interface WindowStateStore<K, V> {
+  get(key: K, timeMs: number): V | null;
+  /** Null removes the row. A row that has already expired makes the current record a late one. */
+  put(key: K, timeMs: number, value: V | null): void;
+  delete(key: K, timeMs: number): void;
+  /** The rows of a key from one time to another, both included, the oldest first. */
+  fetch(key: K, fromMs: number, toMs: number): Iterable<[timeMs: number, value: V]>;
+  /** The same for all keys. */
+  fetchAll(fromMs: number, toMs: number): Iterable<[key: K, timeMs: number, value: V]>;
+}
+
 /** A store that a processor declares. */
 export interface StoreOf<K, V> extends HistoryOptions<K, V> {
   /** Tells the compiler the types: nothing has this field. */
@@ -51,22 +66,35 @@ export interface VersionedStoreOf<K, V> extends StoreOf<K, V> {
   readonly history: Duration;
 }
 
+export interface WindowStoreOf<K, V> extends StoreOf<K, V> {
+  /** How long a row stays, counted back from the latest time of all rows. */
+  readonly retention: Duration;
+}
+
+/** Declares a store for a processor whose rows have a key and a time. */
+export function windowStore<V, K = string>(
+  options: StoreOptions<K, V> & { readonly retention: Duration },
+): WindowStoreOf<K, V> {
+  msOf(checked("windowStore", options, [...STORE_OPTIONS, "retention"]).retention, "retention", 1);
+  return options;
+}
+
 /** Declares a store for a processor, with values and keys of these types. */
 export function store<V, K = string>(
   options: HistoryOptions<K, V> & { readonly history: Duration },
 ): VersionedStoreOf<K, V>;
 export function store<V, K = string>(options?: StoreOptions<K, V>): StoreOf<K, V>;
 export function store<V, K = string>(options: HistoryOptions<K, V> = {}): StoreOf<K, V> {
-  return options;
+  return checked("store", options, HISTORY_OPTIONS);
 }
 
 // deno-lint-ignore no-explicit-any -- Stores of any types.
 export type ProcessorStores = Readonly<Record<string, StoreOf<any, any>>>;
 
-export interface ProcessorContext<K, V, S extends ProcessorStores> {
+export interface ProcessorContext<K, V, S extends ProcessorStores = Record<never, never>> {
   readonly stores: {
-    readonly [Name in keyof S]: S[Name] extends VersionedStoreOf<infer SK, infer SV>
-      ? VersionedStateStore<SK, SV>
+    readonly [Name in keyof S]: S[Name] extends WindowStoreOf<infer SK, infer SV> ? WindowStateStore<SK, SV>
+      : S[Name] extends VersionedStoreOf<infer SK, infer SV> ? VersionedStateStore<SK, SV>
       : S[Name] extends StoreOf<infer SK, infer SV> ? StateStore<SK, SV>
       : never;
   };
@@ -85,17 +113,21 @@ export interface ProcessorContext<K, V, S extends ProcessorStores> {
   readonly partition: number;
 }
 
+/** The type of a field of the records that a generator yields; `Otherwise` for other functions. */
+export type Yielded<R, Field extends string, Otherwise> = [R] extends
+  [Generator<{ readonly [Name in Field]: infer T }, unknown, never>] ? T : Otherwise;
+
 /** Called once for each task; returns the function for its records. */
-export type Processor<K, V, K2, V2, S extends ProcessorStores> = (
+export type Processor<K, V, K2, V2, S extends ProcessorStores, R = void> = (
   context: ProcessorContext<K2, V2, S>,
-) => (record: ProcessorRecord<K, V>) => void;
+) => (record: ProcessorRecord<K, V>) => R;
 
 /** As {@link Processor}, but forwarded records have the key of the current record; null in timers. */
-export type ValueProcessor<K, V, V2, S extends ProcessorStores> = (
+export type ValueProcessor<K, V, V2, S extends ProcessorStores, R = void> = (
   context: Omit<ProcessorContext<K, V2, S>, "forward"> & {
     forward(record: { value: V2; timestamp?: number; headers?: readonly Header[] }): void;
   },
-) => (record: ProcessorRecord<K, V>) => void;
+) => (record: ProcessorRecord<K, V>) => R;
 
 /** Called once for each task and each look-up; returns the function that makes a new value for each change. */
 export type ValueTransformer<K, V, V2, S extends ProcessorStores> = (
@@ -107,7 +139,7 @@ export interface ProcessorOptions<S extends ProcessorStores> {
   readonly stores?: S;
 }
 
-export type DeclaredStores = Readonly<Record<string, TableStore>>;
+export type DeclaredStores = Readonly<Record<string, TableStore | StoreSpec<TimeStore<unknown, unknown>>>>;
 
 /** The stores of a program by the objects that declare them. */
 const declaredBy = new WeakMap<Program, Map<object, DeclaredStores[string]>>();
@@ -115,10 +147,19 @@ const declaredBy = new WeakMap<Program, Map<object, DeclaredStores[string]>>();
 export function storesOf({ program, label }: Parts, stores: ProcessorStores): DeclaredStores {
   const known = declaredBy.get(program) ?? new Map<object, DeclaredStores[string]>();
   declaredBy.set(program, known);
-  const declare = (name: string, options: AnyOptions) => {
+  const declare = (name: string, options: AnyOptions & { readonly retention?: Duration }) => {
     const serdes = chosenSerdes(options, { keySerde: textSerde, valueSerde: jsonSerde });
     const declared = known.get(options) ??
-      storeFor({ program, label, ...serdes }, `process-${name}`, options);
+      (options.retention === undefined
+        ? storeFor({ program, label, ...serdes }, `process-${name}`, options)
+        : timeStore<unknown, unknown>({
+          name: program.nameOf(options.store, `${label}-process-${name}`),
+          layout: "rows by key and time",
+          keySerde: innerOf(serdes.keySerde),
+          valueSerde: innerOf(serdes.valueSerde),
+          retentionMs: msOf(options.retention, "retention", 1),
+          secondBytes: 4,
+        }));
     known.set(options, declared);
     return declared;
   };

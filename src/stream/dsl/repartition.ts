@@ -3,7 +3,7 @@
 import type { TopicName } from "../node.ts";
 import { type AnySerde, innerKeyOf, innerOf } from "../serde.ts";
 import { filtering } from "../steps/stateless.ts";
-import { reading, writing } from "../steps/topics.ts";
+import { type Partitioner, reading, writing } from "../steps/topics.ts";
 import type { StreamParts } from "./parts.ts";
 
 export interface RepartitionOptions {
@@ -12,6 +12,7 @@ export interface RepartitionOptions {
   /** The end of the name otherwise, after the name of the stream. */
   readonly purpose: string;
   readonly partitions?: number;
+  readonly partitioner?: Partitioner | undefined;
   readonly keySerde: AnySerde;
   readonly valueSerde: AnySerde;
   /** Whether records without a key are passed on, as left and outer joins need. */
@@ -21,7 +22,8 @@ export interface RepartitionOptions {
 export function repartition(former: StreamParts, options: RepartitionOptions): StreamParts {
   const { program } = former;
   const name = program.nameOf(options.name, `${former.label}-${options.purpose}`);
-  const topic: TopicName = { name, repartition: { partitions: options.partitions ?? null } };
+  const { partitions = null, partitioner } = options;
+  const topic: TopicName = { name, repartition: { partitions, ...partitioner && { hasPartitioner: true } } };
   const serdes = {
     keySerde: innerKeyOf(options.keySerde),
     valueSerde: innerOf(options.valueSerde),
@@ -29,11 +31,12 @@ export function repartition(former: StreamParts, options: RepartitionOptions): S
   const withKey = options.keepsNullKeys === true
     ? former.node
     : program.add([former.node], { make: filtering((_, key) => key !== null, true) });
-  program.add([withKey], { sink: topic, make: writing(topic, serdes) });
-  const node = program.add([], { source: topic, make: reading(topic, serdes) });
+  program.add([withKey], { sink: topic, make: writing(topic, { ...serdes, partitioner }) });
+  const node = program.add([], { source: topic, make: reading(serdes) });
   return {
     ...former,
-    ...options,
+    keySerde: options.keySerde,
+    valueSerde: options.valueSerde,
     node,
     topics: [topic],
     isRekeyed: false,

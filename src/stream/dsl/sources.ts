@@ -1,15 +1,25 @@
 /** The sources of a program: the topics that it reads. */
 
+import { types } from "node:util";
+import { UsageError } from "../../core/errors.ts";
 import type { TopicName } from "../node.ts";
 import { currentProgram, type Program } from "../program.ts";
 import { serdeAt } from "../schemas.ts";
 import { type AnySerde, innerOf, type NamedTypes, type SerdeName, serdeOf } from "../serde.ts";
-import { checkedTopic, reading } from "../steps/topics.ts";
+import { checkedTopic, reading, type ReadingOptions } from "../steps/topics.ts";
 import { keyValueStore } from "../stores/key_value_store.ts";
 import { GlobalKTable } from "./global_ktable.ts";
 import { KStream } from "./kstream.ts";
 import { KTable } from "./ktable.ts";
-import type { AnyOptions, HistoryOptions, SerdeOptions, StoreOptions, StreamParts } from "./parts.ts";
+import { checked, HISTORY_OPTIONS, SERDE_OPTIONS, STORE_OPTIONS } from "./options.ts";
+import {
+  type AnyOptions,
+  type HistoryOptions,
+  parts,
+  type SerdeOptions,
+  type StoreOptions,
+  type StreamParts,
+} from "./parts.ts";
 import { tableOf } from "./table_of.ts";
 
 /** The names of the serdes of a topic, which determine the types of its records. */
@@ -18,24 +28,42 @@ interface Named<Key extends SerdeName, Value extends SerdeName> {
   readonly value: Value;
 }
 
-function serdesFor({ schemas }: Program, topic: string, { key = "text", value = "json" }: AnyOptions) {
+export interface TimestampOptions<K, V> {
+  /** Returns the time of a record, as a Date or in milliseconds since 1970. Otherwise its timestamp counts. */
+  readonly timestamp?: (value: V, key: K, timestamp: number) => number | Date;
+}
+
+/** One topic, several, or all whose names match a pattern. */
+export type Topics = string | RegExp | readonly string[];
+
+type SourceOptions = AnyOptions & TimestampOptions<never, never>;
+
+function serdesFor({ schemas }: Program, topic: string | null, { key = "text", value = "json" }: AnyOptions) {
   return {
     keySerde: serdeAt({ schemas, topic, part: "key" }, serdeOf(key as AnySerde)),
     valueSerde: serdeAt({ schemas, topic, part: "value" }, serdeOf(value as AnySerde)),
   };
 }
 
-function read(topic: string, options: AnyOptions): StreamParts {
+function read(topic: string | RegExp, options: SourceOptions): StreamParts {
   const program = currentProgram();
-  const name: TopicName = { name: checkedTopic(topic) };
-  const serdes = serdesFor(program, topic, options);
+  const isPattern = types.isRegExp(topic);
+  const name: TopicName = isPattern ? { name: String(topic), pattern: topic } : { name: checkedTopic(topic) };
+  const serdes = serdesFor(program, isPattern ? null : topic, options);
+  const timestampOf = options.timestamp as ReadingOptions["timestampOf"];
+  if (timestampOf !== undefined && typeof timestampOf !== "function") {
+    throw new UsageError(
+      `option timestamp has the type ${typeof timestampOf}; expected a function of the value`,
+    );
+  }
   return {
     ...serdes,
     program,
-    label: topic,
-    node: program.add([], { source: name, serdes, make: reading(name, serdes) }),
+    label: isPattern ? topic.source.replace(/[^\w-]+/g, "") || "pattern" : topic,
+    node: program.add([], { source: name, serdes, make: reading({ ...serdes, timestampOf }) }),
     topics: [name],
-    isRekeyed: false,
+    // Equal keys of several topics may be in different partitions.
+    isRekeyed: isPattern,
     hasSourceKey: true,
     hasSourceValue: true,
   };
@@ -46,40 +74,53 @@ function read(topic: string, options: AnyOptions): StreamParts {
  * say otherwise. One that cannot be parsed ends the program, or goes to the dead-letter topic.
  */
 export function stream<Value extends SerdeName, Key extends SerdeName = "text">(
-  topic: string,
-  options: Named<Key, Value>,
+  topics: Topics,
+  options: Named<Key, Value> & TimestampOptions<NamedTypes[Key], NamedTypes[Value]>,
 ): KStream<NamedTypes[Key], NamedTypes[Value]>;
-export function stream<V, K = string>(topic: string, options?: SerdeOptions<K, V>): KStream<K, V>;
-export function stream(topic: string, options: object = {}): KStream<unknown, unknown> {
-  return new KStream(read(topic, options));
+export function stream<V, K = string>(
+  topics: Topics,
+  options?: SerdeOptions<K, V> & TimestampOptions<K, V>,
+): KStream<K, V>;
+export function stream(topics: Topics, options: object = {}): KStream<unknown, unknown> {
+  checked("stream", options, [...SERDE_OPTIONS, "timestamp"]);
+  if (!Array.isArray(topics)) return new KStream(read(topics as string | RegExp, options));
+  const [first, ...others] = [...new Set<string>(topics)].map((topic) => read(checkedTopic(topic), options));
+  if (first === undefined) throw new UsageError("stream: the list of topics is empty");
+  const merged = others.reduce((all, one) => all.merge(new KStream(one)), new KStream(first));
+  return new KStream({ ...merged[parts], isRekeyed: others.length > 0 });
 }
 
 /**
  * A topic as a table: the last value of each key. A record without a value removes the row, and one without a key is
- * dropped. Rows are in memory only if an operator looks them up. They are restored from the topic, which should be
- * compacted.
+ * dropped. Rows are in a store with a changelog if an operator looks them up.
  */
 export function table<Value extends SerdeName, Key extends SerdeName = "text">(
   topic: string,
-  options: Named<Key, Value> & Pick<HistoryOptions<unknown, unknown>, "store" | "history">,
+  options:
+    & Named<Key, Value>
+    & Pick<HistoryOptions<unknown, unknown>, "store" | "history">
+    & TimestampOptions<NamedTypes[Key], NamedTypes[Value]>,
 ): KTable<NamedTypes[Key], NamedTypes[Value]>;
-export function table<V, K = string>(topic: string, options?: HistoryOptions<K, V>): KTable<K, V>;
-export function table(topic: string, options: AnyOptions = {}): KTable<unknown, unknown> {
-  const made = read(topic, options);
+export function table<V, K = string>(
+  topic: string,
+  options?: HistoryOptions<K, V> & TimestampOptions<K, V>,
+): KTable<K, V>;
+export function table(topic: string, options: SourceOptions = {}): KTable<unknown, unknown> {
+  const made = read(checkedTopic(topic), checked("table", options, [...HISTORY_OPTIONS, "timestamp"]));
   const { store, history } = options;
-  // Stores write rows with inner serdes. When the topic has others, it cannot be the changelog.
-  const isChangelog = made.keySerde.inner === undefined && made.valueSerde.inner === undefined;
+  // Stores write rows with inner serdes.
+  const hasSameBytes = made.keySerde.inner === undefined && made.valueSerde.inner === undefined;
   return new KTable(tableOf(made, {
     ...(store === undefined ? {} : { store }),
     ...(history === undefined ? {} : { history }),
     kind: "table",
     isKept: store !== undefined,
-    ...(isChangelog ? { source: made.topics[0]! } : {}),
+    ...(hasSameBytes ? { source: made.topics[0]! } : {}),
   }));
 }
 
 /**
- * A topic as a table that every instance has whole in memory, for joins with records of any partition. It is read from
+ * A topic as a table that every instance has whole, for joins with records of any partition. It is read from
  * its beginning before the program starts, and then followed, not in step with the streams.
  */
 export function globalTable<Value extends SerdeName, Key extends SerdeName = "text">(
@@ -92,7 +133,7 @@ export function globalTable(
   options: AnyOptions = {},
 ): GlobalKTable<unknown, unknown> {
   const program = currentProgram();
-  const serdes = serdesFor(program, topic, options);
+  const serdes = serdesFor(program, topic, checked("globalTable", options, STORE_OPTIONS));
   const spec = keyValueStore<unknown, unknown>({
     name: program.nameOf(options.store, `${topic}-global`),
     keySerde: innerOf(serdes.keySerde),

@@ -43,6 +43,7 @@ function sideOf(stream: StreamParts, options: SideOptions): StreamParts & { read
   const placed = partitionedByKey(stream, { name, keySerde, purpose: "join", keepsNullKeys: isOuter });
   const store = {
     name,
+    layout: "records of a join",
     retentionMs,
     keySerde: innerOf(placed.keySerde),
     valueSerde: innerOf(placed.valueSerde),

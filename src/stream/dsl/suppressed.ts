@@ -2,6 +2,7 @@
 
 import { UsageError } from "../../core/errors.ts";
 import type { Suppressed } from "../steps/suppress.ts";
+import { checked } from "./options.ts";
 import { type Duration, msOf } from "./windows.ts";
 
 /** How many changes may wait; no limit when left out. */
@@ -27,6 +28,10 @@ export function untilTimeLimit(limit: Duration, options: BufferOptions = {}): Su
   return { until: "timeLimit", ms: msOf(limit, "suppress"), ...limits(options), emitsEarly: true };
 }
 
-function limits({ maxRecords = Infinity, maxBytes = Infinity }: BufferOptions) {
+function limits(options: BufferOptions) {
+  const { maxRecords = Infinity, maxBytes = Infinity } = checked("suppress", options, [
+    "maxRecords",
+    "maxBytes",
+  ]);
   return { maxRecords, maxBytes };
 }

@@ -10,6 +10,7 @@ import { keyValueStore } from "../stores/key_value_store.ts";
 import { versionedStore } from "../stores/versioned_store.ts";
 import type { GlobalKTable } from "./global_ktable.ts";
 import type { KTable } from "./ktable.ts";
+import { checked, HISTORY_OPTIONS } from "./options.ts";
 import {
   type AnyOptions,
   chosenSerdes,
@@ -38,7 +39,6 @@ export function storeFor(
     keySerde: innerOf(made.keySerde),
     valueSerde: innerOf(made.valueSerde),
   };
-  // A history needs its own changelog: compaction of the source topic may have removed earlier values.
   return history === undefined
     ? keyValueStore({ ...options, ...(source === undefined ? {} : { source }) })
     : versionedStore({ ...options, historyMs: msOf(history, "history", 1) });
@@ -49,18 +49,23 @@ interface KeyedAggregate {
   readonly options: AnyOptions;
   /** Whether its results have the type of the aggregated values, and so their serde. */
   readonly isOfValues: boolean;
+  readonly code: object;
   readonly make: (state: TableState) => MakeStep;
 }
 
 /** A table with the aggregate of all records, or all rows, of each key. */
-export function aggregateOf(made: Parts, { kind, options, isOfValues, make }: KeyedAggregate): TableParts {
+export function aggregateOf(
+  made: Parts,
+  { kind, options, isOfValues, code, make }: KeyedAggregate,
+): TableParts {
+  checked(kind, options, HISTORY_OPTIONS);
   const serdes = chosenSerdes(options, isOfValues ? made : { ...made, valueSerde: jsonSerde });
   const store = storeFor({ ...made, ...serdes }, kind, options);
   const state: TableState = { store, sendsPrevious: false };
   return {
     ...made,
     ...serdes,
-    node: made.program.add([made.node], { kind, stores: [store], make: make(state) }),
+    node: made.program.add([made.node], { kind, code, stores: [store], make: make(state) }),
     sendPrevious: () => state.sendsPrevious = true,
     view: () => storeView(store),
   };
@@ -71,7 +76,7 @@ export interface TableOptions extends AnyOptions {
   readonly kind: string;
   /** Whether it always has a store, and not only if an operator looks rows up. */
   readonly isKept: boolean;
-  /** The topic that can be its changelog. */
+  /** The topic whose records are its rows, byte for byte. */
   readonly source?: TopicName;
 }
 

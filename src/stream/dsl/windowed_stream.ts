@@ -8,9 +8,10 @@ import { aggregatingSlidingWindows } from "../steps/sliding_windows.ts";
 import type { WindowState } from "../steps/open_windows.ts";
 import { aggregatingWindows } from "../steps/time_windows.ts";
 import { passing } from "../steps/stateless.ts";
-import { timeStore } from "../stores/time_store.ts";
+import { timeStore, type TimeStoreOptions } from "../stores/time_store.ts";
 import { classes } from "./classes.ts";
 import type { KTable } from "./ktable.ts";
+import { checked, STORE_OPTIONS } from "./options.ts";
 import { chosenSerdes, type StoreOptions, type StreamParts, type View } from "./parts.ts";
 import { windowedSerde } from "./windowed_serde.ts";
 import type { SessionWindows, Windowed, Windows } from "./windows.ts";
@@ -19,6 +20,7 @@ interface WindowAggregate<K, A> {
   readonly kind: string;
   readonly windows: Windows;
   readonly isOfValues: boolean;
+  readonly code: object;
   readonly options: StoreOptions<K, NoInfer<A>>;
   readonly make: (state: WindowState) => MakeStep;
 }
@@ -32,6 +34,12 @@ function retentionOf(windows: Windows): number {
   if (windows.kind === "time") return windows.sizeMs + windows.graceMs + (windows.onClose ? 1 : 0);
   if (windows.kind === "session") return windows.gapMs + windows.graceMs;
   return 2 * windows.differenceMs + windows.graceMs + 1;
+}
+
+function layoutOf(windows: Windows): Pick<TimeStoreOptions, "layout" | "windowMs"> {
+  if (windows.kind === "session") return { layout: "sessions" };
+  const windowMs = windows.kind === "time" ? windows.sizeMs : windows.differenceMs;
+  return { layout: `${windows.kind} windows of ${windowMs} ms`, windowMs };
 }
 
 function windowView({ store }: WindowState, isSession: boolean): View {
@@ -51,13 +59,14 @@ function aggregate<K, A>(made: StreamParts, of: WindowAggregate<K, A>): KTable<W
   const { program, label } = made;
   const { kind, windows, options } = of;
   const usual = of.isOfValues ? made : { ...made, valueSerde: jsonSerde };
-  const { keySerde, valueSerde } = chosenSerdes(options, usual);
+  const { keySerde, valueSerde } = chosenSerdes(checked(kind, options, STORE_OPTIONS), usual);
   const isSession = windows.kind === "session";
   const state = {
     store: timeStore({
       name: program.nameOf(options.store, `${label}-${kind}`),
       keySerde: innerOf(keySerde),
       valueSerde: innerOf(valueSerde),
+      ...layoutOf(windows),
       retentionMs: retentionOf(windows),
       secondBytes: isSession ? 8 : 4,
     }),
@@ -72,7 +81,7 @@ function aggregate<K, A>(made: StreamParts, of: WindowAggregate<K, A>): KTable<W
         return state.sendsPrevious;
       },
     };
-    return program.add([one], { kind, stores: [state.store], make: of.make(own) });
+    return program.add([one], { kind, code: of.code, stores: [state.store], make: of.make(own) });
   });
   return new classes.KTable({
     ...made,
@@ -147,6 +156,7 @@ export class WindowedStream<K, V> {
       windows,
       options,
       isOfValues: aggregation.initial === null,
+      code: aggregation.add,
       make: (state) =>
         windows.kind === "time"
           ? aggregatingWindows(state, windows, aggregation)
@@ -207,6 +217,7 @@ export class SessionWindowedStream<K, V> {
       windows,
       options,
       isOfValues: of.initial === null,
+      code: of.add,
       make: (state) => aggregatingSessions(state, windows, of),
     });
   }

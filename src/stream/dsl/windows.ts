@@ -2,6 +2,7 @@
 
 import { parseDuration } from "../../config/units.ts";
 import { UsageError } from "../../core/errors.ts";
+import { checked } from "./options.ts";
 
 /** Milliseconds, or text such as `500ms`, `10s`, `5m`, `1h`, `7d`. */
 export type Duration = number | string;
@@ -53,14 +54,15 @@ export interface Windowed<K> {
 }
 
 export function msOf(duration: Duration, what: string, least = 0): number {
-  const ms = typeof duration === "number" ? duration : parseDuration(duration);
+  const ms = typeof duration === "number" ? duration : parseDuration(String(duration));
   if (ms !== null && Number.isSafeInteger(ms) && ms >= least) return ms;
   throw new UsageError(
     `${what}: "${duration}" is no duration from ${least} ms on; wanted one such as 500ms or 5m`,
   );
 }
 
-function windowOf({ grace = 0, emit = "onUpdate" }: WindowOptions): Window {
+function windowOf(options: WindowOptions): Window {
+  const { grace = 0, emit = "onUpdate" } = checked("window", options, ["grace", "emit"]);
   if (emit !== "onUpdate" && emit !== "onClose") {
     throw new UsageError(`emit: "${emit}" is not known; wanted onUpdate or onClose`);
   }
@@ -83,7 +85,8 @@ export function hopping(size: Duration, advance: Duration, options: WindowOption
 }
 
 /** One window without an end, for records from `start` on, in milliseconds since 1970. */
-export function unlimited({ start = 0 }: { readonly start?: number } = {}): TimeWindows {
+export function unlimited(options: { readonly start?: number } = {}): TimeWindows {
+  const { start = 0 } = checked("unlimited", options, ["start"]);
   if (!Number.isSafeInteger(start) || start < 0) {
     throw new UsageError(`unlimited: ${start} is no time; wanted milliseconds since 1970`);
   }

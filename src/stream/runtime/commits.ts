@@ -4,6 +4,7 @@ import { trimPartitions } from "../../client/admin/topics.ts";
 import { messageOf } from "../../core/errors.ts";
 import type { StreamOptions } from "./options.ts";
 import type { Outbox } from "./outbox.ts";
+import type { RunningTask } from "./running_task.ts";
 import type { StreamClusters } from "./session.ts";
 import type { Tasks } from "./tasks.ts";
 import type { Writer } from "./writer.ts";
@@ -15,7 +16,7 @@ interface CommitsParts {
   readonly clusters: StreamClusters;
   readonly options: StreamOptions;
   readonly outbox: Pick<Outbox, "busy" | "isUsed">;
-  readonly writer: Pick<Writer, "commit">;
+  readonly writer: Pick<Writer, "commit" | "endOf">;
   readonly tasks: Pick<Tasks, "ready">;
 }
 
@@ -45,7 +46,7 @@ export class Commits {
   async run(): Promise<void> {
     const { options, outbox, writer, tasks } = this.#parts;
     const running = tasks.ready();
-    for (const { task } of running) await task.flush();
+    for (const one of running) await one.flush();
     await outbox.busy;
     const advanced = running.filter((one) => one.hasAdvanced);
     if (advanced.length > 0 || outbox.isUsed) {
@@ -56,8 +57,18 @@ export class Commits {
       await writer.commit(committing.flatMap((one) => one.offsets()));
       for (const one of committing) one.onCommitted();
     }
+    for (const one of running) await this.#checkpoint(one);
     this.#dueMs = this.#nowMs() + options.commitIntervalMs;
     if (this.#nowMs() >= this.#purgeDueMs) this.#purge();
+  }
+
+  /** The stores have exactly what is committed now. */
+  async #checkpoint({ local, subtopology, task: { partition } }: RunningTask): Promise<void> {
+    for (const { changelog: { topic } } of subtopology.stores) {
+      const end = this.#parts.writer.endOf({ topic, partition });
+      if (end > (local.positions.get(topic) ?? -1)) local.positions.set(topic, end);
+    }
+    await local.checkpoint();
   }
 
   /** Deletes processed records of repartition topics, which no other application reads. */

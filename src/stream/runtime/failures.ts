@@ -17,8 +17,23 @@ export class RecordFailure extends Error {
   }
 }
 
-/** The record as it came, with the reason in headers that Kafka Streams uses (KIP-1034). */
-export function deadLetter({ topic, record, error }: Failure, partition: number): SinkRecord {
+/** A record that an instance has failed to get past several times, because processing it takes too long. */
+export class StuckError extends Error {
+  override readonly name = "StuckError";
+}
+
+/** The most characters of a message or a stack in a header. */
+const MAX_TEXT_LENGTH = 8_192;
+
+/**
+ * The record as it came, with the reason in headers that Kafka Streams uses (KIP-1034). Where that does not `fit`, it
+ * lacks the stack, then its value, then its key and own headers; the header `omitted` says so.
+ */
+export function deadLetter(
+  { topic, record, error }: Failure,
+  partition: number,
+  fits: (record: SinkRecord) => boolean,
+): SinkRecord {
   const about = {
     exception: error instanceof Error ? error.name : typeof error,
     message: messageOf(error),
@@ -27,14 +42,24 @@ export function deadLetter({ topic, record, error }: Failure, partition: number)
     partition: String(partition),
     offset: String(record.offset),
   };
-  const headers = Object.entries(about).map(([name, text]): Header => ({
-    key: `__streams.errors.${name}`,
-    value: encodeUtf8(text),
-  }));
-  return {
-    key: record.key,
-    value: record.value,
+  const letter = (texts: Record<string, string>, { key, value, headers }: Omit<SinkRecord, "timestamp">) => ({
+    key,
+    value,
     timestamp: Math.max(0, Number(record.timestamp)),
-    headers: [...record.headers, ...headers],
-  };
+    headers: [
+      ...headers,
+      ...Object.entries(texts).map(([name, text]): Header => ({
+        key: `__streams.errors.${name}`,
+        value: encodeUtf8(text.slice(0, MAX_TEXT_LENGTH)),
+      })),
+    ],
+  });
+  const whole = letter(about, record);
+  if (fits(whole)) return whole;
+  const short = { ...about, stacktrace: "", message: about.message.slice(0, 200) };
+  const { key, headers } = record;
+  return [letter(short, record), letter({ ...short, omitted: "value" }, { key, value: null, headers })].find(
+    fits,
+  ) ??
+    letter({ ...short, omitted: "key, value, headers" }, { key: null, value: null, headers: [] });
 }

@@ -10,7 +10,7 @@ import type { Timer } from "../../platform/platform.ts";
 import { ErrorCode } from "../../protocol/error_codes.ts";
 import type { GlobalTables } from "../global_tables.ts";
 import type { Failure } from "../task.ts";
-import { TaskError } from "../task_error.ts";
+import { endsTask } from "../task_error.ts";
 import type { GlobalTable } from "../topology.ts";
 
 interface GlobalReaderOptions {
@@ -110,7 +110,7 @@ export class GlobalReader {
         const pending = this.#options.tables.update(topic, record);
         if (pending !== undefined) await pending;
       } catch (error) {
-        if (error instanceof TaskError) throw error;
+        if (endsTask(error)) throw error;
         this.#options.failed({ topic, record, error }, partition);
       }
     }

@@ -5,15 +5,29 @@ import { BrokerError, isRetriable, NotServedError } from "../../client/errors.ts
 import { faultOf } from "../../client/transactions/faults.ts";
 import { messageOf, UsageError } from "../../core/errors.ts";
 import { backoffMs } from "../../platform/backoff.ts";
+import { DatabaseError } from "../../platform/database.ts";
 import { NetworkError } from "../../platform/network.ts";
+import type { Timer } from "../../platform/platform.ts";
 import { within } from "../../platform/within.ts";
 import { ErrorCode } from "../../protocol/error_codes.ts";
 import { RegistryOutage } from "../schemas.ts";
+import { hasStores, internalTopics, topicsRead, type Topology } from "../topology.ts";
+import { Application } from "./application.ts";
+import { StuckError } from "./failures.ts";
 import { prepareTopics } from "./internal_topics.ts";
+import { LateRecords } from "./late_records.ts";
 import { defaultStreamOptions, type StreamOptions } from "./options.ts";
+import { taskCount } from "./partition_counts.ts";
+import { hasPatterns, withMatchingTopics } from "./patterns.ts";
+import { prepareQueries, QueryServer } from "./query_server.ts";
 import { Session, type StreamClusters } from "./session.ts";
+import { TopicLimits } from "./topic_limits.ts";
 
 const BACKOFF = { firstMs: 100, maxMs: 5_000 };
+/** How often the same records may keep a session waiting until it fails. */
+const MAX_STALLS = 3;
+/** How often to look for new topics that match a pattern and for files of tasks that have moved, in milliseconds. */
+const UPKEEP_INTERVAL_MS = 5_000;
 
 /** Errors after which a new session continues from the last commit, besides the retriable ones. */
 const passingCodes: ReadonlySet<number> = new Set([
@@ -29,7 +43,14 @@ const passingCodes: ReadonlySet<number> = new Set([
 export class StreamInstance {
   readonly #clusters: StreamClusters;
   readonly #options: StreamOptions;
+  readonly #late: LateRecords;
+  #application: Application | null = null;
+  #queries: QueryServer | null = null;
+  #hasPreparedQueries = false;
+  #taskCounts: readonly number[] = [];
   #session: Session | null = null;
+  #upkeep: Timer | null = null;
+  #stalls = { id: "", count: 0 };
   #isStopped = false;
   readonly #stopped = Promise.withResolvers<void>();
 
@@ -37,6 +58,12 @@ export class StreamInstance {
   constructor(cluster: Cluster, options: Pick<StreamOptions, "topology"> & Partial<StreamOptions>) {
     this.#clusters = { reads: new Cluster(cluster.options), writes: cluster };
     this.#options = { ...defaultStreamOptions, ...options };
+    this.#late = new LateRecords(cluster.options, this.#options.lateTopic);
+  }
+
+  /** How many records have come too late since the start. */
+  get lateCount(): number {
+    return this.#late.count;
   }
 
   /**
@@ -49,9 +76,12 @@ export class StreamInstance {
       for (let attempt = 1; !this.#isStopped; attempt++) {
         const startMs = clock.monotonicMs();
         try {
-          return await this.#runSession();
+          await this.#runSession();
+          continue;
         } catch (error) {
           if (!mayPass(error) || this.#session === null) throw this.#explained(error);
+          this.#countStall(error);
+          this.#options.onState?.("recovering");
           logger.warn("goes on from the last commit after an error", { reason: messageOf(error) });
           // Each session causes a rebalance, so the back-off only begins anew after a session that has lasted.
           if (clock.monotonicMs() - startMs > BACKOFF.maxMs) attempt = 1;
@@ -59,6 +89,8 @@ export class StreamInstance {
         await within(timers, backoffMs(attempt, BACKOFF, random), this.#stopped.promise);
       }
     } finally {
+      this.#late.tell({ isLast: true });
+      this.#queries?.close();
       this.#clusters.reads.close();
     }
   }
@@ -78,17 +110,105 @@ export class StreamInstance {
     );
   }
 
+  /** Throws when the same records have made the group or the transaction time out again and again. */
+  #countStall(error: unknown): void {
+    const stall = this.#session?.stall ?? null;
+    if (stall === null || !(error instanceof BrokerError)) return;
+    this.#session!.stall = null;
+    this.#stalls = { id: stall.id, count: stall.id === this.#stalls.id ? this.#stalls.count + 1 : 1 };
+    if (this.#stalls.count < MAX_STALLS) return;
+    throw new StuckError(
+      `${stall.records}: the program took ${
+        Math.round(stall.ms)
+      } ms, and its results could not be committed in ` +
+        `${MAX_STALLS} tries (${error.message}); code that blocks needs a longer --session-timeout, and code that ` +
+        "waits a longer transaction.timeout.ms; both delay the takeover after a crash",
+    );
+  }
+
+  /** Resolves when the instance is stopped, or the topics that match its patterns have changed. */
   async #runSession(): Promise<void> {
-    await prepareTopics(this.#clusters.writes, this.#options.topology);
-    this.#session = await Session.open(this.#clusters, this.#options);
-    if (this.#isStopped) await this.#session.close();
-    await this.#session.run();
+    const cluster = this.#clusters.writes;
+    const topology = await withMatchingTopics(cluster, this.#options);
+    const application = this.#application ??= await this.#checkApplication();
+    const counts = await prepareTopics(cluster, topology);
+    this.#taskCounts = topology.subtopologies.map((one) => taskCount(one, counts));
+    await this.#startQueries();
+    const session = this.#session = await Session.open(this.#clusters, { ...this.#options, topology }, {
+      limits: await this.#readLimits(),
+      late: this.#late,
+      onAssigned: () => application.onRunning(),
+    });
+    this.#setUpkeep(session, topology);
+    if (this.#isStopped) await session.close();
+    try {
+      await session.run();
+    } finally {
+      this.#upkeep?.cancel();
+      this.#upkeep = null;
+    }
+  }
+
+  async #checkApplication(): Promise<Application> {
+    const { topology, acceptsStateChanges } = this.#options;
+    const cluster = this.#clusters.writes;
+    // A program whose sources are missing leaves no topic behind.
+    const internal = internalTopics(topology);
+    for (const topic of topicsRead(topology)) if (!internal.has(topic)) await cluster.topic(topic);
+    const application = new Application(cluster, topology);
+    await application.check({ isAccepted: acceptsStateChanges });
+    return application;
+  }
+
+  async #readLimits(): Promise<TopicLimits> {
+    const { topology, deadLetterTopic, lateTopic, producer } = this.#options;
+    const sinks = topology.subtopologies.flatMap((one) => one.sinks);
+    const named = [...sinks, deadLetterTopic, lateTopic].filter((topic) => topic !== null);
+    const topics = [...new Set([...named, ...internalTopics(topology)])];
+    await this.#clusters.writes.refresh(topics);
+    const limits = new TopicLimits(producer);
+    await limits.read(this.#clusters.writes, topics);
+    return limits;
+  }
+
+  async #startQueries(): Promise<void> {
+    const { topology, instanceName } = this.#options;
+    if (instanceName === null || !hasStores(topology) || this.#hasPreparedQueries) return;
+    const cluster = this.#clusters.writes;
+    const isAllowed = await prepareQueries(cluster, topology.applicationId);
+    this.#hasPreparedQueries = true;
+    if (!isAllowed) return;
+    this.#queries = new QueryServer(cluster.options, {
+      taskCountOf: ({ id }) => this.#taskCounts[id]!,
+      topology,
+      instanceName,
+      readCommitted: (read) => this.#session?.readCommitted(read) ?? Promise.resolve(null),
+    });
+  }
+
+  #setUpkeep(session: Session, topology: Topology): void {
+    const { directory, cleanupDelayMs } = this.#options;
+    if (directory === null && !hasPatterns(topology)) return;
+    const { timers, clock, logger } = this.#clusters.writes.options;
+    const sourcesOf = (one: Topology) => [...topicsRead(one)].join();
+    const run = async () => {
+      await directory?.removeUnused(clock.monotonicMs(), cleanupDelayMs);
+      const now = await withMatchingTopics(this.#clusters.writes, this.#options);
+      if (sourcesOf(now) !== sourcesOf(topology)) await session.close();
+    };
+    const timer = this.#upkeep = timers.after(UPKEEP_INTERVAL_MS, () => {
+      run().catch((error) => {
+        if (this.#upkeep === timer) logger.warn("a periodic check has failed", { reason: messageOf(error) });
+      }).finally(() => this.#upkeep === timer && this.#setUpkeep(session, topology));
+    });
   }
 }
 
 /** Whether another session may succeed where one has failed. */
 function mayPass(error: unknown): boolean {
   if (isRetriable(error) || error instanceof RegistryOutage) return true;
+  // The database is removed, and its stores are built again.
+  if (error instanceof DatabaseError) return error.isDamage;
   if (error instanceof NetworkError) return !(error instanceof NotServedError);
   return error instanceof BrokerError &&
     (passingCodes.has(error.code) || ["fenced", "not a member"].includes(faultOf(error)));

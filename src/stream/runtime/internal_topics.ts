@@ -1,5 +1,6 @@
 /** Creates the internal topics of an application: repartition topics and changelogs. */
 
+import { topicConfigValues } from "../../client/admin/configs.ts";
 import { createMissingTopics, type NewTopic } from "../../client/admin/topics.ts";
 import type { Cluster } from "../../client/cluster.ts";
 import { UsageError } from "../../core/errors.ts";
@@ -8,6 +9,9 @@ import { countPartitions, type PartitionCounts, taskCount } from "./partition_co
 
 /** Added to the retention of windows and histories, because clocks differ. */
 const EXTRA_RETENTION_MS = 86_400_000;
+
+/** The default of `max.message.bytes`. */
+const DEFAULT_MESSAGE_BYTES = 1_048_588;
 
 type Configs = NewTopic["configs"];
 
@@ -48,7 +52,7 @@ export async function prepareTopics(cluster: Cluster, topology: Topology): Promi
     else if (found !== partitions) {
       throw new UsageError(
         `topic "${name}" has ${found} partitions, and the program needs ${partitions}; ` +
-          "delete the topic, or give the program another application id",
+          `"sluice stream reset ${topology.applicationId}" deletes all state, and all results are written again`,
       );
     }
   };
@@ -57,12 +61,28 @@ export async function prepareTopics(cluster: Cluster, topology: Topology): Promi
       want(topic, partitions ?? counts.get(topic)!, repartitionConfigs);
     }
     for (const { changelog } of subtopology.stores) {
-      if (changelog.isSource) continue;
       want(changelog.topic, taskCount(subtopology, counts), changelogConfigs(changelog));
     }
   }
-  await create(cluster, missing);
+  await create(cluster, await withSizeOfSources(cluster, topology, missing));
   return counts;
+}
+
+/** Internal topics must take records as large as the program's other topics do. */
+async function withSizeOfSources(
+  cluster: Cluster,
+  topology: Topology,
+  topics: NewTopic[],
+): Promise<NewTopic[]> {
+  if (topics.length === 0) return topics;
+  const internal = internalTopics(topology);
+  const sinks = topology.subtopologies.flatMap((one) => one.sinks);
+  const others = [...topicsRead(topology), ...sinks].filter((topic) => !internal.has(topic));
+  const sizes = await topicConfigValues(cluster, [...new Set(others)], "max.message.bytes");
+  const largest = Math.max(0, ...[...sizes.values()].map(Number));
+  if (largest <= DEFAULT_MESSAGE_BYTES) return topics;
+  const size = ["max.message.bytes", String(largest)] as const;
+  return topics.map((topic) => ({ ...topic, configs: [...topic.configs, size] }));
 }
 
 async function countExisting(cluster: Cluster, topology: Topology): Promise<PartitionCounts> {

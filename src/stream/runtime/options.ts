@@ -1,6 +1,10 @@
 /** The options of an instance of an application. Names and defaults follow Kafka Streams. */
 
+import type { FetcherOptions } from "../../client/consumer/options.ts";
+import type { ProducerOptions } from "../../client/producer/options.ts";
+import { DEFAULT_CACHE_BYTES, DEFAULT_LIMIT_BYTES } from "../stores/memory.ts";
 import type { Topology } from "../topology.ts";
+import type { StateDirectory } from "./state_directory.ts";
 import type { Guarantee } from "./writer.ts";
 
 export interface StreamOptions {
@@ -11,16 +15,40 @@ export interface StreamOptions {
   readonly commitIntervalMs: number;
   /** `errors.dead.letter.queue.topic.name`: the topic for records that fail; null ends the program instead. */
   readonly deadLetterTopic: string | null;
+  /** The topic for records that come too late for a window, a join or a history; null drops them. */
+  readonly lateTopic: string | null;
+  /** After so many milliseconds without a record, stream time follows the clock; null for never. */
+  readonly idleTimeoutMs: number | null;
+  /** Whether a program may start although its stores would lose their state or get another's. */
+  readonly acceptsStateChanges: boolean;
+  /** `auto.offset.reset`: where a new application begins to read. */
+  readonly startAt: "start" | "end";
+  /** `transaction.timeout.ms`; lowered to what the brokers allow. */
+  readonly transactionTimeoutMs: number;
+  /** `max.poll.interval.ms`: how long the group waits for an instance in a rebalance. */
+  readonly rebalanceTimeoutMs: number;
+  readonly producer: Partial<ProducerOptions>;
+  readonly fetcher: Partial<FetcherOptions>;
   /** `session.timeout.ms`: after this time without a heartbeat, other instances take over the tasks. */
   readonly sessionTimeoutMs: number;
   /** `heartbeat.interval.ms`: an instance learns of a rebalance with its next heartbeat. */
   readonly heartbeatIntervalMs: number;
   /** `metadata.max.age.ms`: how often to look for partitions that were added, in milliseconds. */
   readonly metadataMaxAgeMs: number;
-  /** The most memory for the stores of all tasks and standby copies, in bytes. */
+  /** Where stores are on disk; null keeps them in memory. The caller closes it. */
+  readonly directory: StateDirectory | null;
+  /** `state.cleanup.delay.ms`: how long the files of a task stay after it has moved. */
+  readonly cleanupDelayMs: number;
+  /** `statestore.cache.max.bytes`: the memory for the caches of all stores on disk. */
+  readonly cacheBytes: number;
+  /** The most memory for stores in memory, those of standby copies included, in bytes. */
   readonly stateBytes: number;
+  /** The name by which the instance answers queries of its stores; null when it answers none. */
+  readonly instanceName: string | null;
   /** `num.standby.replicas`: the number of standby copies of the stores of each task. */
   readonly standbyReplicas: number;
+  /** Called when the instance begins or ends to restore stores, and to recover from an error. */
+  readonly onState?: (state: "restoring" | "running" | "recovering") => void;
   /** Called when tasks were gained or lost, with the names of all that run now, such as `0_3`. */
   readonly onTasks?: (tasks: readonly string[]) => void;
 }
@@ -32,6 +60,20 @@ export const defaultStreamOptions: Omit<StreamOptions, "topology"> = {
   sessionTimeoutMs: 10_000,
   heartbeatIntervalMs: 1_000,
   metadataMaxAgeMs: 60_000,
-  stateBytes: 536_870_912,
+  lateTopic: null,
+  idleTimeoutMs: null,
+  acceptsStateChanges: false,
+  startAt: "start",
+  // Longer than a rebalance, which waits for the session timeout of a dead member, because nothing is committed
+  // meanwhile. The other instances abort the transaction of a dead instance before this timeout.
+  transactionTimeoutMs: 60_000,
+  rebalanceTimeoutMs: 300_000,
+  producer: {},
+  fetcher: {},
+  directory: null,
+  cleanupDelayMs: 600_000,
+  cacheBytes: DEFAULT_CACHE_BYTES,
+  stateBytes: DEFAULT_LIMIT_BYTES,
+  instanceName: null,
   standbyReplicas: 0,
 };

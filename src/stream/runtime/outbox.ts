@@ -25,8 +25,12 @@ export class Outbox {
     this.#writer = writer;
   }
 
-  /** Sends a record. Its bytes may change after the call. */
-  send(topic: string, record: SinkRecord): void {
+  /** Sends a record. Its bytes may change after the call. Throws the errors of its partitioner, where it can. */
+  send(topic: string, given: SinkRecord): void {
+    const isKnown = given.partitioner !== undefined && this.#cluster.known(topic) !== undefined;
+    const record = isKnown
+      ? { ...given, partition: this.#placed(topic, given).partition, partitioner: undefined }
+      : given;
     this.isUsed = true;
     if (this.#sending === null && this.#isReadyFor(topic, record)) {
       // A writer that is ready returns no promise.
@@ -45,24 +49,26 @@ export class Outbox {
     return this.#sending;
   }
 
-  #isReadyFor(topic: string, { partitionKey }: SinkRecord): boolean {
-    const isPlaced = partitionKey === undefined || this.#cluster.known(topic) !== undefined;
+  #isReadyFor(topic: string, { partitionKey, partitioner }: SinkRecord): boolean {
+    const isPlaced = (partitionKey ?? partitioner) === undefined || this.#cluster.known(topic) !== undefined;
     return isPlaced && this.#writer.isReadyFor(topic);
   }
 
   async #sendWaiting(): Promise<void> {
     for (let next = this.#waiting.takeFirst(); next !== undefined; next = this.#waiting.takeFirst()) {
       const { topic, record } = next;
-      if (record.partitionKey !== undefined) await this.#cluster.topic(topic, { allowAutoCreate: true });
+      if (record.partitionKey ?? record.partitioner) {
+        await this.#cluster.topic(topic, { allowAutoCreate: true });
+      }
       await this.#writer.send(topic, this.#placed(topic, record));
     }
     this.#sending = null;
   }
 
   #placed(topic: string, record: SinkRecord): ProducerRecord {
-    const { partitionKey } = record;
-    if (partitionKey === undefined) return record;
+    const { partitionKey, partitioner } = record;
+    if (partitionKey === undefined && partitioner === undefined) return record;
     const count = this.#cluster.known(topic)!.partitions.length;
-    return { ...record, partition: partitionOfKey(partitionKey, count) };
+    return { ...record, partition: partitioner?.(count) ?? partitionOfKey(partitionKey!, count) };
   }
 }

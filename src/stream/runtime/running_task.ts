@@ -6,22 +6,42 @@ import type { Clock } from "../../platform/platform.ts";
 import type { Task } from "../task.ts";
 import type { Subtopology } from "../topology.ts";
 import type { Input } from "./input.ts";
+import type { LocalState } from "./local_state.ts";
+import type { TableFill } from "./table_fill.ts";
 
 /** How long a task waits for the next records of a source that it has not read to the end (`max.task.idle.ms`). */
 const MAX_WAIT_MS = 500;
-/** The number of records between two checks of the clock. */
+/** The most records between two checks of the clock; fewer after slow ones. */
 const RECORDS_PER_LOOK = 64;
 
 export interface RunningTaskParts {
   readonly task: Task;
-  readonly subtopology: Subtopology;
+  readonly local: LocalState;
+  readonly fill: TableFill;
   readonly inputs: readonly Input[];
+  /** Whether its first offsets must be committed, because the next start would find others. */
+  readonly mustCommit?: boolean;
   readonly clock: Clock;
   /** A promise to await before the next record, or null. */
   readonly busy: () => Promise<void> | null;
 }
 
+/** The longest wait for the program since the last commit. */
+export interface Stall {
+  readonly ms: number;
+  /** The records that it was busy with, for people. */
+  readonly records: string;
+  /** The same for each try of them. */
+  readonly id: string;
+}
+
 export class RunningTask {
+  readonly local: LocalState;
+  stall: Stall | null = null;
+  readonly #fill: TableFill;
+  #committedMarks: string;
+  #recordsPerLook = 1;
+  #lastOffset = -1;
   readonly task: Task;
   readonly subtopology: Subtopology;
   readonly inputs: readonly Input[];
@@ -29,9 +49,12 @@ export class RunningTask {
   readonly #busy: () => Promise<void> | null;
   #waitingSinceMs: number | null = null;
 
-  constructor({ task, subtopology, inputs, clock, busy }: RunningTaskParts) {
+  constructor({ task, local, fill, inputs, mustCommit, clock, busy }: RunningTaskParts) {
+    this.local = local;
+    this.#fill = fill;
+    this.#committedMarks = mustCommit ? "" : task.marks;
     this.task = task;
-    this.subtopology = subtopology;
+    this.subtopology = task.subtopology;
     this.inputs = inputs;
     this.#clock = clock;
     this.#busy = busy;
@@ -42,33 +65,79 @@ export class RunningTask {
     return `${this.subtopology.id}_${this.task.partition}`;
   }
 
+  /** Whether its stores have all their rows. */
+  get isFilled(): boolean {
+    return this.#fill.isDone;
+  }
+
   add(fetched: FetchedRecords): void {
     this.inputs.find(({ topic }) => topic === fetched.topic)?.add(fetched);
   }
 
   /** Processes records for about `sliceMs` milliseconds; returns whether there are more. */
   async run(sliceMs: number): Promise<boolean> {
-    const endMs = this.#clock.monotonicMs() + sliceMs;
+    if (!this.#fill.isDone) {
+      await this.#fill.step();
+      await this.#busy();
+      return true;
+    }
+    let nowMs = this.#clock.monotonicMs();
+    const endMs = nowMs + sliceMs;
     this.task.tick(this.#clock.wallMs());
-    do {
-      for (let count = 0; count < RECORDS_PER_LOOK; count++) {
+    for (let isEmpty = false; !isEmpty;) {
+      const startMs = nowMs;
+      let busy: Promise<void> | null = null;
+      let [last, count]: [Input | null, number] = [null, 0];
+      while (count < this.#recordsPerLook && busy === null) {
         const input = this.#next();
-        if (input === null) return false;
+        isEmpty = input === null;
+        if (input === null) break;
         const pending = this.task.process(input.topic, input.head!);
         if (pending !== undefined) await pending;
+        this.#lastOffset = input.head!.offset;
         input.advance();
-        const busy = this.#busy();
-        if (busy !== null) await busy;
+        last = input;
+        count++;
+        busy = this.#busy();
         // The wait may have taken long.
-        if (pending !== undefined || busy !== null) break;
+        if (pending !== undefined) break;
       }
-    } while (this.#clock.monotonicMs() < endMs);
-    return true;
+      nowMs = this.#clock.monotonicMs();
+      const isSlow = nowMs - startMs > sliceMs;
+      this.#recordsPerLook = isSlow ? 1 : Math.min(2 * this.#recordsPerLook, RECORDS_PER_LOOK);
+      if (isSlow) this.#noteStall(nowMs - startMs, count === 1 && this.task.work.isIdle ? last : null);
+      if (busy !== null) await busy;
+      if (!isEmpty && (busy !== null || nowMs >= endMs)) return true;
+    }
+    return false;
   }
 
-  /** Whether it has processed records since the last commit. */
+  /** Resolves when the records that it has got are processed, and all changes of its stores are sent. */
+  async flush(): Promise<void> {
+    const startMs = this.task.work.isIdle ? null : this.#clock.monotonicMs();
+    this.#fill.onFlush();
+    await this.task.flush();
+    this.local.check();
+    if (startMs !== null) this.#noteStall(this.#clock.monotonicMs() - startMs, null);
+  }
+
+  /** `input` has the one record that took so long, where that is known. */
+  #noteStall(ms: number, input: Input | null): void {
+    if (ms <= (this.stall?.ms ?? 0)) return;
+    const ranges = this.inputs.filter(({ offset, committed }) => offset > committed)
+      .map(({ topic, partition, offset, committed }) =>
+        `${topic}-${partition} at offset ${committed}${offset - 1 > committed ? ` to ${offset - 1}` : ""}`
+      );
+    const records = input === null
+      ? ranges.join(" and ") || `a timer of task ${this.name}`
+      : `${input.topic}-${input.partition} at offset ${this.#lastOffset}`;
+    this.stall = { ms, records, id: `${this.name} ${this.inputs.map(({ committed }) => committed)}` };
+  }
+
+  /** Whether it has processed records, or its time has gone on, since the last commit. */
   get hasAdvanced(): boolean {
-    return this.inputs.some(({ offset, committed }) => offset !== committed);
+    return this.inputs.some(({ offset, committed }) => offset !== committed) ||
+      this.task.marks !== this.#committedMarks;
   }
 
   /** The offsets to commit when all output of the task is stored, with the marks of the task. */
@@ -85,6 +154,8 @@ export class RunningTask {
 
   onCommitted(): void {
     for (const input of this.inputs) input.committed = input.offset;
+    this.#committedMarks = this.task.marks;
+    this.stall = null;
   }
 
   /** The source with the earliest record; null when there is none, or an earlier record may still come (KIP-695). */

@@ -7,7 +7,9 @@ import type { Cluster } from "../../client/cluster.ts";
 import type { FetchedRecords } from "../../client/consumer/fetched.ts";
 import type { TopicPartitions } from "../../client/group/consumer_protocol.ts";
 import { GroupConsumer } from "../../client/group/group_consumer.ts";
+import type { TopicPartition } from "../../client/leaders.ts";
 import { messageOf } from "../../core/errors.ts";
+import type { Database } from "../../platform/database.ts";
 import type { Timer } from "../../platform/platform.ts";
 import { within } from "../../platform/within.ts";
 import { GlobalTables } from "../global_tables.ts";
@@ -16,13 +18,17 @@ import { endAbandoned, newTransactionalId } from "./abandoned.ts";
 import { Commits } from "./commits.ts";
 import { RecordFailure } from "./failures.ts";
 import { GlobalReader } from "./global_reader.ts";
+import type { LateRecords } from "./late_records.ts";
 import type { StreamOptions } from "./options.ts";
 import { Outbox } from "./outbox.ts";
-import type { RunningTask } from "./running_task.ts";
+import { Partitioners } from "./partitioners.ts";
+import type { RunningTask, Stall } from "./running_task.ts";
 import { Standbys } from "./standbys.ts";
 import { standbyAssignor, type StandbyPlan } from "./standby_assignor.ts";
+import { StreamTime } from "./stream_time.ts";
 import { taskAssignor } from "./task_assignor.ts";
 import { Tasks } from "./tasks.ts";
+import type { TopicLimits } from "./topic_limits.ts";
 import { atLeastOnceWriter, exactlyOnceWriter, removedFrom, type Writer } from "./writer.ts";
 
 /** How often a busy task checks whether a commit is due, in milliseconds. */
@@ -46,6 +52,10 @@ const CLOSE_TIMEOUT_MS = 2_000;
 const STEPS_TIMEOUT_MS = 2_500;
 /** How often to check for asynchronous steps that make no progress, in milliseconds. */
 const STUCK_INTERVAL_MS = 30_000;
+/** How often to ask how far the tasks before a repartition are, in milliseconds. */
+const TIME_INTERVAL_MS = 200;
+/** The part of the transaction timeout that an asynchronous step may take: the commit needs the rest. */
+const STEP_SHARE = 0.75;
 
 /** The connections of an instance: on a shared one, commits would wait behind long polls. */
 export interface StreamClusters {
@@ -53,7 +63,23 @@ export interface StreamClusters {
   readonly writes: Cluster;
 }
 
+/** What an instance gives each of its sessions. */
+export interface SessionParts {
+  readonly limits: TopicLimits;
+  readonly late: LateRecords;
+  /** Called when the group has given the session its tasks. */
+  readonly onAssigned: () => Promise<void>;
+}
+
 export class Session {
+  /** Set when the session fails while the program has kept it waiting for long. */
+  stall: Stall | null = null;
+  readonly #parts: SessionParts;
+  readonly #time: StreamTime;
+  readonly #partitioners: Partitioners;
+  #timeTimer: Timer | null = null;
+  #hasGlobals = false;
+  #globalsDatabase: Database | null = null;
   readonly #clusters: StreamClusters;
   readonly #options: StreamOptions;
   readonly #consumer: GroupConsumer;
@@ -75,20 +101,24 @@ export class Session {
   private constructor(
     clusters: StreamClusters,
     options: StreamOptions,
-    parts: { readonly consumer: GroupConsumer; readonly writer: Writer },
+    parts: SessionParts & { readonly consumer: GroupConsumer; readonly writer: Writer },
   ) {
+    this.#parts = parts;
     this.#clusters = clusters;
     this.#options = options;
     this.#consumer = parts.consumer;
     this.#writer = parts.writer;
     const outbox = new Outbox(clusters.writes, parts.writer);
-    const memory = new StateMemory(options.stateBytes);
-    this.#globals = new GlobalTables(options.topology, memory);
+    const { topology, directory, idleTimeoutMs } = options;
+    const memory = new StateMemory(options.stateBytes, options.cacheBytes);
+    const state = { cluster: clusters.writes, topology, memory, directory, limits: parts.limits };
+    const committed = (places: readonly TopicPartition[]) => parts.consumer.committed(places);
+    this.#time = new StreamTime({ cluster: clusters.writes, topology, idleTimeoutMs, committed });
+    this.#partitioners = new Partitioners(clusters.writes, topology);
+    this.#globals = new GlobalTables(topology, memory);
     this.#standbys = options.standbyReplicas === 0 ? null : new Standbys({
-      cluster: clusters.reads.options,
-      topology: options.topology,
-      memory,
-      committed: (places) => parts.consumer.committed(places),
+      ...state,
+      committed,
       onReady: () => parts.consumer.rejoin("copies of stores are up to date"),
     });
     this.#tasks = new Tasks({
@@ -96,7 +126,9 @@ export class Session {
       options,
       outbox,
       consumer: parts.consumer,
-      memory,
+      state,
+      late: parts.late,
+      stepTimeoutMs: Math.floor(STEP_SHARE * parts.writer.timeoutMs),
       standbys: this.#standbys,
       globals: this.#globals,
       onError: (error) => this.#fail(error),
@@ -104,7 +136,7 @@ export class Session {
     this.#commits = new Commits({ clusters, options, outbox, writer: parts.writer, tasks: this.#tasks });
   }
 
-  static async open(clusters: StreamClusters, options: StreamOptions): Promise<Session> {
+  static async open(clusters: StreamClusters, options: StreamOptions, parts: SessionParts): Promise<Session> {
     const { topology, guarantee, sessionTimeoutMs, heartbeatIntervalMs } = options;
     const groupId = topology.applicationId;
     // A request with a former id might still be in flight.
@@ -132,7 +164,8 @@ export class Session {
         ...options.standbyReplicas === 0 ? [] : [standbyAssignor(topology, ofStandbys)],
         taskAssignor(topology, ofTasks),
       ],
-      startAt: { at: "start" },
+      startAt: { at: options.startAt },
+      rebalanceTimeoutMs: options.rebalanceTimeoutMs,
       autoCommitIntervalMs: null,
       metadataMaxAgeMs: options.metadataMaxAgeMs,
       sessionTimeoutMs,
@@ -142,6 +175,7 @@ export class Session {
         partitionMaxBytes: FETCH_BYTES,
         maxBytes: MAX_FETCHED_BYTES,
         maxBufferedBytes: MAX_FETCHED_BYTES,
+        ...options.fetcher,
         onReset: ({ topic, partition }, offset, newOffset) =>
           clusters.reads.options.logger.warn("the next offset of a source is gone", {
             topic,
@@ -160,17 +194,24 @@ export class Session {
       },
     });
     const writer = guarantee === "exactly-once"
-      ? await exactlyOnceWriter(clusters.writes, consumer, { groupId, transactionalId })
-      : atLeastOnceWriter(clusters.writes, consumer);
-    return session = new Session(clusters, options, { consumer, writer });
+      ? await exactlyOnceWriter(clusters.writes, consumer, {
+        ...options.producer,
+        groupId,
+        transactionalId,
+        timeoutMs: options.transactionTimeoutMs,
+      })
+      : atLeastOnceWriter(clusters.writes, consumer, options.producer);
+    return session = new Session(clusters, options, { ...parts, consumer, writer });
   }
 
   /** Resolves after {@link close}. Throws the error that ended the session. */
   async run(): Promise<void> {
     try {
       await this.#readGlobals();
+      this.#hasGlobals = true;
       this.#setTimer();
       this.#watchSteps();
+      if (this.#time.isNeeded) this.#followTime();
       for (
         let fetched = await this.#consumer.next();
         fetched !== null;
@@ -194,6 +235,7 @@ export class Session {
   async #close(): Promise<void> {
     this.#timer?.cancel();
     this.#stuckTimer?.cancel();
+    this.#timeTimer?.cancel();
     this.#globalReader?.close();
     this.#standbys?.close();
     const late = this.#clusters.writes.options.timers.after(STEPS_TIMEOUT_MS, () => this.#tasks.interrupt());
@@ -204,6 +246,8 @@ export class Session {
     await this.#consumer.close();
     late.cancel();
     await this.#exclusive(() => Promise.resolve(this.#tasks.close()));
+    this.#globals.state.close();
+    await this.#globalsDatabase?.close();
     await this.#closeWriter();
   }
 
@@ -213,8 +257,13 @@ export class Session {
   }
 
   async #readGlobals(): Promise<void> {
-    const { globalTables } = this.#options.topology;
+    const { topology: { globalTables }, directory } = this.#options;
     if (globalTables.length === 0 || this.#isOver) return;
+    // Nothing is ever committed there: the tables are read from their topics at each start.
+    const database = await directory?.open("global", () => Promise.resolve(null)) ?? null;
+    if (this.#isOver) return await database?.close();
+    this.#globalsDatabase = database;
+    if (database !== null) this.#globals.state.attach(database, null);
     const reader = this.#globalReader = new GlobalReader(this.#clusters.reads.options, {
       tables: this.#globals,
       failed: (failure, partition) => this.#onGlobalFailure(new RecordFailure(failure, partition)),
@@ -242,6 +291,7 @@ export class Session {
   async #take(fetched: FetchedRecords): Promise<void> {
     const running = this.#tasks.of(fetched);
     if (running === undefined) return;
+    this.#partitioners.examine(fetched);
     running.add(fetched);
     // A fetch may have been in flight when the restoring task paused its sources.
     if (!this.#tasks.isRestoring(running)) await this.#work(running);
@@ -250,6 +300,7 @@ export class Session {
   /** Runs a task for a turn, and pauses sources that are too far ahead; returns whether it has more records. */
   async #work(running: RunningTask): Promise<boolean> {
     const hasMore = await this.#runFor(TURN_MS, running);
+    if (!this.#isOver) this.#time.apply(running);
     for (const input of running.inputs) {
       const mustPause = input.sizeBytes > MAX_WAITING_BYTES;
       if (mustPause && !input.isPaused) this.#consumer.pause(input);
@@ -278,24 +329,27 @@ export class Session {
 
   async #onAssigned(added: TopicPartitions): Promise<void> {
     this.#commits.isHeld = false;
+    await this.#parts.onAssigned();
     await this.#tasks.add(added);
     if (this.#plan !== null) this.#standbys?.follow(this.#plan);
     this.#plan = null;
   }
 
   async #onRevoked(revoked: TopicPartitions): Promise<void> {
-    if (this.#failure === null) await this.#commitLast();
-    await this.#tasks.remove(revoked);
+    const isCommitted = this.#failure === null && await this.#commitLast();
+    await this.#tasks.remove(revoked, { isCommitted });
   }
 
   /** When the session ends anyway, a refused commit is no error: other instances repeat the last work. */
-  async #commitLast(): Promise<void> {
+  async #commitLast(): Promise<boolean> {
     try {
       await this.#commits.run();
+      return true;
     } catch (error) {
       if (this.#closing === null) throw error;
       const { logger } = this.#clusters.writes.options;
       logger.warn("the last results are made again by the next instance", { reason: messageOf(error) });
+      return false;
     }
   }
 
@@ -306,6 +360,9 @@ export class Session {
   #fail(reason: unknown): void {
     if (this.#isOver) return;
     this.#failure = { reason };
+    const { stall } = this.#tasks;
+    const longMs = Math.min(this.#options.sessionTimeoutMs / 2, this.#writer.timeoutMs / 4);
+    if (stall !== null && stall.ms >= longMs) this.stall = stall;
     void this.close();
   }
 
@@ -321,6 +378,32 @@ export class Session {
     });
   }
 
+  /** While the cluster does not answer, time stands still. */
+  #followTime(): void {
+    if (this.#isOver) return;
+    const { timers, logger } = this.#clusters.writes.options;
+    this.#timeTimer = timers.after(TIME_INTERVAL_MS, () => {
+      this.#time.look(this.#tasks.ready()).catch((error) => {
+        if (!this.#isOver) logger.warn("stream time waits for the cluster", { reason: messageOf(error) });
+      }).finally(() => this.#followTime());
+    });
+  }
+
+  /**
+   * Calls `read` while the stores have exactly what is committed. Resolves with null while the group rebalances or the
+   * session ends.
+   */
+  readCommitted<T>(read: (tasks: readonly RunningTask[], globals: GlobalTables) => T): Promise<T | null> {
+    return this.#exclusive(async () => {
+      if (this.#isOver || this.#commits.isHeld || !this.#hasGlobals) return null;
+      await this.#commits.run();
+      return read(this.#tasks.ready(), this.#globals);
+    }).catch((error) => {
+      this.#fail(error);
+      return null;
+    });
+  }
+
   /** Runs waiting records and timers, and commits, also while no new records come. */
   #setTimer(isBusy = false): void {
     if (this.#isOver) return;
@@ -332,6 +415,7 @@ export class Session {
         let hasMore = false;
         for (const running of this.#tasks.ready()) hasMore = await this.#work(running) || hasMore;
         await this.#commits.runIfDue();
+        this.#parts.late.tell();
         return hasMore;
       });
       run.then((hasMore) => this.#setTimer(hasMore), (error) => this.#fail(error));

@@ -4,15 +4,15 @@ import { Cluster } from "../../client/cluster.ts";
 import type { FetchedRecords } from "../../client/consumer/fetched.ts";
 import { BrokerError } from "../../client/errors.ts";
 import type { CommittedOffset } from "../../client/group/group_offsets.ts";
-import { keyOf } from "../../client/group/topic_partitions.ts";
 import type { TopicPartition } from "../../client/leaders.ts";
 import { EARLIEST, findOffsets, LATEST } from "../../client/offsets.ts";
 import { messageOf } from "../../core/errors.ts";
+import { DatabaseError } from "../../platform/database.ts";
 import type { Timer } from "../../platform/platform.ts";
 import { ErrorCode } from "../../protocol/error_codes.ts";
-import type { StateMemory } from "../stores/memory.ts";
-import { TaskState } from "../task_state.ts";
-import type { StoreDescription, Topology } from "../topology.ts";
+import { markIn } from "../marks.ts";
+import type { Subtopology } from "../topology.ts";
+import { LocalState, type StateParts } from "./local_state.ts";
 import { fetchPiece } from "./restore.ts";
 import { ACCEPTABLE_LAG, type Lags, type StandbyPlan } from "./standby_assignor.ts";
 
@@ -21,35 +21,30 @@ const INTERVAL_MS = 500;
 /** How long to wait for the leader of a changelog, in milliseconds. */
 const LOOK_TIMEOUT_MS = 1_000;
 
-/** The state of a task, and the next offsets of its changelogs. */
-export interface Copy {
-  readonly state: TaskState;
-  /** The next offsets, by topic. */
-  readonly positions: ReadonlyMap<string, number>;
-}
-
 /** A partition of a changelog that is followed. */
 interface Changelog extends TopicPartition {
   readonly copy: Following;
-  /** The stores that are restored from it. */
-  readonly stores: readonly StoreDescription[];
-  /** The next offset; null while it is unknown. */
-  position: number | null;
-  /** Its end at the last check; for a source topic, the committed offset of the task. */
+  /** The store that is restored from it. */
+  readonly store: string;
+  /** Its end at the last check. */
   end: number;
 }
 
 interface Following {
   readonly name: string;
-  readonly state: TaskState;
+  readonly subtopology: Subtopology;
+  readonly partition: number;
+  readonly local: LocalState;
   readonly changelogs: Changelog[];
+  /** Whether the ends of its changelogs are known. */
+  hasLooked: boolean;
   hasCaughtUp: boolean;
 }
 
-interface StandbysParts {
-  readonly cluster: Cluster["options"];
-  readonly topology: Topology;
-  readonly memory: StateMemory;
+/** The next offset of a changelog; undefined while it is unknown. */
+const positionOf = ({ copy, topic }: Changelog) => copy.local.positions.get(topic);
+
+interface StandbysParts extends StateParts {
   readonly committed: (places: readonly TopicPartition[]) => Promise<readonly CommittedOffset[]>;
   /** Called when the copies are up to date whose tasks are to move here. */
   readonly onReady: () => void;
@@ -72,7 +67,7 @@ export class Standbys {
   constructor(parts: StandbysParts) {
     this.#parts = parts;
     // Large fetches must not delay commits.
-    this.#cluster = new Cluster(parts.cluster);
+    this.#cluster = new Cluster(parts.cluster.options);
     parts.memory.onFull = () => this.#giveWay();
     this.#setTimer(0);
   }
@@ -83,7 +78,7 @@ export class Standbys {
     const wanted = new Set(plan.copies);
     for (const copy of this.#copies.values()) if (!wanted.has(copy.name)) this.#drop(copy);
     for (const name of wanted) {
-      if (!this.#isClosed && !this.#copies.has(name) && !this.#refused.has(name)) this.#begin(name);
+      if (!this.#isClosed && !this.#copies.has(name) && !this.#refused.has(name)) this.#add(name);
     }
     this.#tellReady();
   }
@@ -100,21 +95,16 @@ export class Standbys {
   }
 
   /** Returns the copy for a task that starts here, and stops following it. */
-  take(name: string): Copy | null {
+  take(name: string): LocalState | null {
     const copy = this.#copies.get(name);
-    if (copy === undefined) return null;
     this.#copies.delete(name);
-    const begun = copy.changelogs.filter(({ position }) => position !== null);
-    return {
-      state: copy.state,
-      positions: new Map(begun.map(({ topic, position }) => [topic, position!])),
-    };
+    return copy?.local ?? null;
   }
 
   /** Keeps the state of a task that has ended here as a standby copy. */
-  keep(name: string, { state, positions }: Copy): void {
-    if (this.#isClosed) state.close();
-    else this.#add(name, state, positions);
+  keep(name: string, local: LocalState): void {
+    if (this.#isClosed) local.close();
+    else this.#add(name, local);
   }
 
   close(): void {
@@ -124,21 +114,23 @@ export class Standbys {
     this.#cluster.close();
   }
 
-  #storesOf(name: string): readonly StoreDescription[] {
-    const { subtopologies } = this.#parts.topology;
-    return subtopologies.find(({ id }) => name.startsWith(`${id}_`))?.stores ?? [];
-  }
-
-  #begin(name: string): void {
-    this.#add(name, new TaskState(this.#storesOf(name), this.#parts.memory), null);
-  }
-
-  #add(name: string, state: TaskState, positions: Copy["positions"] | null): void {
-    const copy: Following = { name, state, changelogs: [], hasCaughtUp: false };
-    const partition = Number(name.split("_")[1]);
-    for (const [topic, stores] of Map.groupBy(this.#storesOf(name), ({ changelog }) => changelog.topic)) {
-      const position = positions?.get(topic) ?? null;
-      copy.changelogs.push({ copy, topic, partition, stores, position, end: position ?? 0 });
+  /** Begins a new copy unless the task has left its state here. */
+  #add(name: string, left: LocalState | null = null): void {
+    const [id, partition] = name.split("_").map(Number) as [number, number];
+    const subtopology = this.#parts.topology.subtopologies[id]!;
+    const local = left ?? new LocalState(this.#parts, subtopology, partition);
+    const hasLooked = left !== null;
+    const copy: Following = {
+      name,
+      subtopology,
+      partition,
+      local,
+      changelogs: [],
+      hasLooked,
+      hasCaughtUp: false,
+    };
+    for (const { name: store, changelog: { topic } } of subtopology.stores) {
+      copy.changelogs.push({ copy, topic, partition, store, end: local.positions.get(topic) ?? 0 });
     }
     this.#copies.set(name, copy);
   }
@@ -158,12 +150,14 @@ export class Standbys {
   async #readRound(): Promise<boolean> {
     const changelogs = await this.#withLeader([...this.#copies.values()].flatMap((copy) => copy.changelogs));
     if (changelogs.length === 0) return false;
-    await this.#look(changelogs);
+    const copies = new Set(changelogs.map(({ copy }) => copy));
+    for (const copy of copies) await copy.local.open().catch((error) => this.#onError(copy, error));
+    await this.#look(changelogs.filter((one) => this.#isFollowed(one)));
     this.#noteCaughtUp();
     let hasMore = false;
     for (const changelog of changelogs) {
       // An end before the position means lost records, or an open transaction: a fetch shows which.
-      if (this.#isFollowed(changelog) && changelog.position !== changelog.end) {
+      if (this.#isFollowed(changelog) && positionOf(changelog) !== changelog.end) {
         hasMore = await this.#readPiece(changelog) || hasMore;
       }
     }
@@ -183,58 +177,80 @@ export class Standbys {
 
   /** Looks up the start and end offsets of changelogs. */
   async #look(changelogs: readonly Changelog[]): Promise<void> {
-    const isSource = ({ stores }: Changelog) => stores[0]!.changelog.isSource;
     const find = (places: readonly Changelog[], timestamp: number) =>
       findOffsets(this.#cluster, places, {
         timestamp,
         isolation: "read_committed",
         timeoutMs: LOOK_TIMEOUT_MS,
       });
-    const begun = changelogs.filter(({ position }) => position === null);
-    const own = changelogs.filter((one) => !isSource(one));
-    const sources = changelogs.filter(isSource);
+    const begun = changelogs.filter((one) => positionOf(one) === undefined);
     const starts = await find(begun, EARLIEST);
-    const ends = await find(own, LATEST);
-    const committed = new Map(
-      sources.length === 0
-        ? []
-        : (await this.#parts.committed(sources)).map((one) => [keyOf(one), Number(one.offset)]),
-    );
-    for (const [index, one] of own.entries()) one.end = ends[index]!;
-    for (const one of sources) one.end = committed.get(keyOf(one)) ?? 0;
-    for (const [index, one] of begun.entries()) one.position = starts[index]!;
+    const ends = await find(changelogs, LATEST);
+    for (const [index, one] of begun.entries()) {
+      if (this.#isFollowed(one)) one.copy.local.positions.set(one.topic, starts[index]!);
+    }
+    for (const [index, one] of changelogs.entries()) {
+      one.end = ends[index]!;
+      one.copy.hasLooked = true;
+    }
+    await this.#followTime([...new Set(changelogs.map(({ copy }) => copy))]);
+  }
+
+  /** Rows of a copy expire no earlier than those of its task, whose time may be held back. */
+  async #followTime(copies: readonly Following[]): Promise<void> {
+    for (const { subtopology, partition, local, changelogs } of copies) {
+      if (!local.state.isTimeHeld) continue;
+      const offsets = await this.#parts.committed(subtopology.sources.map((topic) => ({ topic, partition })));
+      const limitMs = markIn(offsets.find(({ metadata }) => metadata)?.metadata ?? "", "limit");
+      if (this.#isFollowed(changelogs[0]!)) local.state.marks.of("limit").ms = limitMs;
+    }
   }
 
   /** Whether there is more to read. */
   async #readPiece(changelog: Changelog): Promise<boolean> {
-    const { copy, end, stores } = changelog;
+    const { copy, end, store, topic } = changelog;
     const fetched = await this.#fetch(changelog);
     if (fetched === null || !this.#isFollowed(changelog)) return false;
+    try {
+      this.#restore(copy.local, store, { fetched, end });
+      const position = Math.max(positionOf(changelog)!, Math.min(fetched.nextOffset, end));
+      copy.local.positions.set(topic, position);
+      await copy.local.checkpoint();
+      return !fetched.isEmpty && position < end;
+    } catch (error) {
+      if (this.#isFollowed(changelog)) this.#refuse(copy, messageOf(error));
+      return false;
+    }
+  }
+
+  #restore(
+    local: LocalState,
+    store: string,
+    { fetched, end }: { fetched: FetchedRecords; end: number },
+  ): void {
     this.#isRestoring = true;
     try {
-      for (const record of fetched.records()) {
-        if (record.offset >= end) break;
-        for (const { name } of stores) copy.state.restore(name, record);
-      }
-      changelog.position = Math.max(changelog.position!, Math.min(fetched.nextOffset, end));
-      return !fetched.isEmpty && changelog.position < end;
-    } catch (error) {
-      this.#refuse(copy, messageOf(error));
-      return false;
+      for (const record of fetched.records()) if (record.offset < end) local.state.restore(store, record);
     } finally {
       this.#isRestoring = false;
     }
   }
 
+  /** A copy whose database fails is given up; the next round tries again after other errors. */
+  #onError(copy: Following, error: unknown): void {
+    if (!(error instanceof DatabaseError)) throw error;
+    if (this.#copies.get(copy.name) === copy) this.#refuse(copy, error.message);
+  }
+
   /** Null when the next offset is out of range: the copy starts again. */
   async #fetch(changelog: Changelog): Promise<FetchedRecords | null> {
     try {
-      return await fetchPiece(this.#cluster, changelog, changelog.position!);
+      return await fetchPiece(this.#cluster, changelog, positionOf(changelog)!);
     } catch (error) {
       if (!(error instanceof BrokerError && error.code === ErrorCode.OFFSET_OUT_OF_RANGE)) throw error;
       if (this.#isFollowed(changelog)) {
         this.#drop(changelog.copy);
-        this.#begin(changelog.copy.name);
+        this.#add(changelog.copy.name);
       }
       return null;
     }
@@ -280,16 +296,17 @@ export class Standbys {
 
   #drop(copy: Following): void {
     this.#copies.delete(copy.name);
-    copy.state.close();
+    copy.local.close();
   }
 }
 
 /** How many records a copy lacks; null while that is not known. */
-function lagOf({ changelogs }: Following): number | null {
+function lagOf({ changelogs, hasLooked }: Following): number | null {
   let lag = 0;
-  for (const { position, end } of changelogs) {
-    if (position === null) return null;
-    lag += Math.max(0, end - position);
+  for (const changelog of changelogs) {
+    const position = positionOf(changelog);
+    if (position === undefined || !hasLooked) return null;
+    lag += Math.max(0, changelog.end - position);
   }
   return lag;
 }

@@ -17,9 +17,15 @@ import { checkJoined, type PartitionCounts, taskCount } from "./partition_counts
 
 /** A hash of the tasks and stores. Instances with another one cannot use the same application id. */
 export function shapeOf({ subtopologies }: Topology): string {
-  const shape = subtopologies.map((
-    { sources, stores },
-  ) => [sources, stores.map(({ changelog }) => changelog)]);
+  // Earlier releases hash the same, with the topic of a table as its changelog, so instances can be upgraded one by one.
+  const shape = subtopologies.map(({ sources, patterns, stores }) => [
+    patterns.length === 0 ? sources : patterns.map(String),
+    stores.map(({ spec: { source }, changelog: { topic, ...rest } }) => ({
+      topic: source?.name ?? topic,
+      isSource: source !== undefined,
+      ...rest,
+    })),
+  ]);
   return (murmur2(encodeUtf8(JSON.stringify(shape))) >>> 0).toString(16).padStart(8, "0");
 }
 

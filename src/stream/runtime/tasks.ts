@@ -8,17 +8,19 @@ import type { TopicPartition } from "../../client/leaders.ts";
 import { findOffsets, LATEST } from "../../client/offsets.ts";
 import { ErrorCode } from "../../protocol/error_codes.ts";
 import type { GlobalTables } from "../global_tables.ts";
-import type { StateMemory } from "../stores/memory.ts";
-import { type Failure, Task } from "../task.ts";
+import { type Failure, type LateRecord, Task } from "../task.ts";
 import type { Subtopology } from "../topology.ts";
 import { deadLetter, RecordFailure } from "./failures.ts";
 import { Input } from "./input.ts";
+import { lateReason, type LateRecords } from "./late_records.ts";
+import { LocalState, type StateParts } from "./local_state.ts";
 import type { StreamOptions } from "./options.ts";
 import type { Outbox } from "./outbox.ts";
 import { restoreStores } from "./restore.ts";
-import { RunningTask } from "./running_task.ts";
+import { RunningTask, type Stall } from "./running_task.ts";
 import type { StreamClusters } from "./session.ts";
-import type { Copy, Standbys } from "./standbys.ts";
+import type { Standbys } from "./standbys.ts";
+import { TableFill } from "./table_fill.ts";
 
 interface TasksParts {
   readonly clusters: StreamClusters;
@@ -26,7 +28,10 @@ interface TasksParts {
   readonly outbox: Outbox;
   readonly consumer: GroupConsumer;
   readonly globals: GlobalTables;
-  readonly memory: StateMemory;
+  readonly state: StateParts;
+  readonly late: LateRecords;
+  /** How long an asynchronous step may take, in milliseconds. */
+  readonly stepTimeoutMs: number;
   /** Null without standby copies. */
   readonly standbys: Standbys | null;
   /** Called when a store could not be restored. */
@@ -92,7 +97,7 @@ export class Tasks {
   }
 
   /** Ends tasks that other instances get, once their progress is committed. Their stores may stay as standby copies. */
-  async remove(revoked: TopicPartitions): Promise<void> {
+  async remove(revoked: TopicPartitions, { isCommitted }: { readonly isCommitted: boolean }): Promise<void> {
     const { standbys } = this.#parts;
     const gone = this.#readersOf(revoked);
     for (const { name, inputs } of gone) {
@@ -100,30 +105,18 @@ export class Tasks {
       // Nothing would process the records of its other topics.
       if (!isWhole) throw changedTask(name, "one of its topics is gone");
     }
-    const kept = gone.filter((one) => one.subtopology.stores.length > 0 && !this.isRestoring(one));
-    const copies = standbys !== null && !standbys.isClosed
-      ? new Map(await Promise.all(kept.map(async (one) => [one, await this.#positionsOf(one)] as const)))
-      : new Map<RunningTask, Copy["positions"]>();
     for (const running of gone) {
-      const positions = copies.get(running);
-      if (positions === undefined) continue;
-      this.#forget(running);
-      standbys!.keep(running.name, { state: running.task.release(), positions });
+      const isKept = isCommitted && running.subtopology.stores.length > 0 && !this.isRestoring(running);
+      if (isKept) await running.local.checkpoint({ isForced: true });
+      if (!isKept || standbys === null) this.#drop([running]);
+      else {
+        this.#forget(running);
+        running.task.release();
+        standbys.keep(running.name, running.local);
+      }
     }
-    this.#drop(gone.filter((one) => !copies.has(one)));
     // `onTasks` must not be called for a program that has never started a task: it would seem to run.
     if (gone.length > 0) this.#tell();
-  }
-
-  /** The next offsets of the changelogs of its stores. */
-  async #positionsOf({ task, inputs, subtopology: { stores } }: RunningTask): Promise<Copy["positions"]> {
-    const places = stores.filter(({ changelog }) => !changelog.isSource)
-      .map(({ changelog: { topic } }) => ({ topic, partition: task.partition }));
-    const ends = await findOffsets(this.#parts.clusters.writes, places, { timestamp: LATEST });
-    return new Map([
-      ...inputs.map(({ topic, offset }) => [topic, offset] as const),
-      ...places.map(({ topic }, index) => [topic, ends[index]!] as const),
-    ]);
   }
 
   #readersOf(places: TopicPartitions): readonly RunningTask[] {
@@ -133,6 +126,12 @@ export class Tasks {
   /** The names of tasks whose asynchronous steps have made no progress since the last call. */
   stuck(): readonly string[] {
     return this.ready().filter(({ task }) => task.work.isStuck()).map(({ name }) => name);
+  }
+
+  /** The longest wait for the program that has not been committed. */
+  get stall(): Stall | null {
+    return this.ready().flatMap(({ stall }) => stall ?? []).sort((one, other) => other.ms - one.ms)[0] ??
+      null;
   }
 
   /** Ends the tasks with unfinished asynchronous steps. */
@@ -148,7 +147,8 @@ export class Tasks {
   #drop(gone: readonly RunningTask[]): void {
     for (const running of new Set(gone)) {
       this.#forget(running);
-      running.task.close();
+      running.task.release();
+      running.local.close();
     }
   }
 
@@ -163,6 +163,11 @@ export class Tasks {
 
   #tell(): void {
     this.#parts.options.onTasks?.([...new Set(this.#byPlace.values())].map(({ name }) => name).sort());
+    this.#tellState();
+  }
+
+  #tellState(): void {
+    this.#parts.options.onState?.(this.#restoring.size > 0 ? "restoring" : "running");
   }
 
   /** Looks up end offsets only for a task with several sources, which waits for the one that is behind. */
@@ -174,42 +179,53 @@ export class Tasks {
   }
 
   #start({ subtopology, partition, inputs, marks }: NewTask): void {
-    const { clusters, options, outbox, memory, globals, standbys } = this.#parts;
-    const { clock } = clusters.reads.options;
-    const copy = standbys?.take(`${subtopology.id}_${partition}`) ?? null;
+    const { clusters, options, outbox, state, globals, standbys, stepTimeoutMs } = this.#parts;
+    const { clock, timers } = clusters.reads.options;
+    const local = standbys?.take(`${subtopology.id}_${partition}`) ??
+      new LocalState(state, subtopology, partition);
     const task = new Task(options.topology, {
       subtopology,
       partition,
       wallMs: clock.wallMs(),
-      memory,
       globals,
       marks,
-      ...(copy === null ? {} : { state: copy.state }),
+      state: local.state,
       host: {
         send: (topic, record) => outbox.send(topic, record),
+        check: (topic, record) => state.limits.check(topic, record),
         failed: (failure) => this.#onFailure(failure, partition),
+        late: (late) => this.#onLate(late, partition),
+        after: (delayMs, act) => timers.after(delayMs, act),
+        stepTimeoutMs,
       },
     });
-    const running = new RunningTask({ task, subtopology, inputs, clock, busy: () => outbox.busy });
+    const running = new RunningTask({
+      task,
+      local,
+      fill: new TableFill(clusters.writes, local.state, { stores: subtopology.stores, inputs }),
+      inputs,
+      mustCommit: options.startAt === "end",
+      clock,
+      busy: () => outbox.busy,
+    });
+    if (subtopology.stores.length === 0) task.start();
     for (const input of inputs) this.#byPlace.set(keyOf(input), running);
-    if (subtopology.stores.length > 0) {
-      this.#restore(running, copy?.positions ?? new Map()).catch((error) => {
-        if (this.#isHere(running)) this.#parts.onError(error);
-      });
-    }
+    if (subtopology.stores.length === 0) return;
+    this.#restore(running).catch((error) => {
+      if (this.#isHere(running)) this.#parts.onError(error);
+    });
   }
 
-  async #restore(running: RunningTask, positions: Copy["positions"]): Promise<void> {
+  async #restore(running: RunningTask): Promise<void> {
     const { clusters, consumer } = this.#parts;
-    const { task, inputs, subtopology: { stores } } = running;
+    const { task, local, inputs, subtopology: { stores } } = running;
     this.#restoring.add(running);
     for (const input of inputs) consumer.pause(input);
     const { clock, logger } = clusters.writes.options;
     const startMs = clock.monotonicMs();
-    const count = await restoreStores(clusters.writes, task, stores, {
+    await local.open();
+    const count = await restoreStores(clusters.writes, local, stores, {
       partition: task.partition,
-      positions,
-      positionOf: (source) => inputs.find(({ topic }) => topic === source)?.offset ?? 0,
       isWanted: () => this.#isHere(running),
     });
     if (!this.#isHere(running)) return;
@@ -217,12 +233,35 @@ export class Tasks {
     const tookMs = Math.round(clock.monotonicMs() - startMs);
     logger.info("restored a task", { task: running.name, records: count, tookMs });
     for (const input of inputs) consumer.resume(input);
+    this.#tellState();
   }
 
   #onFailure(failure: Failure, partition: number): void {
-    const { options: { deadLetterTopic }, outbox } = this.#parts;
+    const { deadLetterTopic } = this.#parts.options;
     if (deadLetterTopic === null) throw new RecordFailure(failure, partition);
-    outbox.send(deadLetterTopic, deadLetter(failure, partition));
+    this.#sendAside(deadLetterTopic, failure, partition);
+  }
+
+  #onLate(late: LateRecord, partition: number): void {
+    const { lateTopic } = this.#parts.options;
+    this.#parts.late.add(late, partition);
+    if (lateTopic === null) return;
+    const error = Object.assign(new Error(lateReason(late)), { name: "LateRecord", stack: "" });
+    this.#sendAside(lateTopic, { ...late, error }, partition);
+  }
+
+  #sendAside(topic: string, failure: Failure, partition: number): void {
+    const { outbox, state: { limits }, clusters } = this.#parts;
+    const letter = deadLetter(failure, partition, (record) => limits.fits(topic, record));
+    if (letter.value === null && failure.record.value !== null) {
+      clusters.writes.options.logger.warn(
+        `a record is too large for "${topic}", and is there without its value`,
+        {
+          reason: new RecordFailure(failure, partition).message,
+        },
+      );
+    }
+    outbox.send(topic, letter);
   }
 }
 

@@ -5,6 +5,7 @@
 
 import { Deque } from "../../core/deque.ts";
 import { UsageError } from "../../core/errors.ts";
+import { type Duration, msOf } from "../dsl/windows.ts";
 import type { MakeStep } from "../node.ts";
 import { type Header, ownedRecord, type SourceRecord } from "../records.ts";
 import { checkedPair } from "./pairs.ts";
@@ -12,6 +13,8 @@ import { checkedPair } from "./pairs.ts";
 export interface AsyncOptions {
   /** How many records may wait at a time: 16 unless said here. */
   readonly concurrency?: number;
+  /** How long a call may take before its record fails; at most, and by default, 3/4 of the transaction timeout. */
+  readonly timeout?: Duration;
 }
 
 interface Waiting {
@@ -24,9 +27,13 @@ interface Waiting {
   outcome: { readonly pair: readonly [unknown, unknown] } | { readonly error: unknown } | null;
 }
 
+class StepTimeout extends Error {
+  override readonly name = "StepTimeout";
+}
+
 const DEFAULT_CONCURRENCY = 16;
 
-export function concurrencyOf({ concurrency = DEFAULT_CONCURRENCY }: AsyncOptions): number {
+function concurrencyOf({ concurrency = DEFAULT_CONCURRENCY }: AsyncOptions): number {
   if (Number.isSafeInteger(concurrency) && concurrency > 0) return concurrency;
   throw new UsageError(`concurrency: ${concurrency} is no number of records; wanted 1 or more`);
 }
@@ -34,7 +41,16 @@ export function concurrencyOf({ concurrency = DEFAULT_CONCURRENCY }: AsyncOption
 export const mappingLater = (
   // deno-lint-ignore no-explicit-any -- The types are those of the stream that the step is for.
   mapper: (value: any, key: any) => Promise<readonly [unknown, unknown]>,
-  concurrency: number,
+  options: AsyncOptions,
+): MakeStep => {
+  const concurrency = concurrencyOf(options);
+  const timeoutMs = options.timeout === undefined ? null : msOf(options.timeout, "timeout", 1);
+  return mappingInOrder(mapper, { concurrency, timeoutMs });
+};
+
+const mappingInOrder = (
+  mapper: (value: unknown, key: unknown) => Promise<readonly [unknown, unknown]>,
+  { concurrency, timeoutMs }: { readonly concurrency: number; readonly timeoutMs: number | null },
 ): MakeStep =>
 (task, next) => {
   const queue = new Deque<Waiting>();
@@ -45,9 +61,19 @@ export const mappingLater = (
     while (startedCount < Math.min(concurrency, queue.size)) {
       const waiting = queue.at(startedCount++)!;
       const settle = (outcome: Waiting["outcome"]) => {
+        if (waiting.outcome !== null) return;
+        timer?.cancel();
+        task.work.timers.delete(timer!);
         waiting.outcome = outcome;
         giveOut();
       };
+      const timer = task.limitStep(timeoutMs, (limitMs) => {
+        const limit = limitMs === timeoutMs ? "its timeout" : "3/4 of transaction.timeout.ms";
+        settle({
+          error: new StepTimeout(`an asynchronous step has not ended within ${limitMs} ms, ${limit}`),
+        });
+      });
+      if (timer !== undefined) task.work.timers.add(timer);
       waiting.start().then((pair) => settle({ pair }), (error) => settle({ error }));
     }
   };

@@ -2,10 +2,11 @@
 
 import type { Windowed } from "../dsl/windows.ts";
 import type { Step } from "../node.ts";
+import type { OperatorTime } from "../operator_time.ts";
 import type { Header } from "../records.ts";
 import type { StoreSpec } from "../stores/store.ts";
 import type { TimeRow, TimeStore } from "../stores/time_store.ts";
-import type { Mark, TaskParts } from "../task_parts.ts";
+import type { TaskParts } from "../task_parts.ts";
 
 export interface WindowState {
   readonly store: StoreSpec<TimeStore<unknown, unknown>>;
@@ -24,8 +25,9 @@ interface WindowForm {
 
 interface OpenWindows {
   readonly rows: TimeStore<unknown, unknown>;
-  /** The largest timestamp so far. */
-  readonly observed: Mark;
+  readonly observed: OperatorTime;
+  /** Reports the current record as late. */
+  readonly late: () => void;
   /** Passes a result on. A failure of a later step does not stop the next results. */
   readonly each: Step;
   /** Passes on the last value of all windows whose last moment is before a time. */
@@ -41,12 +43,13 @@ export function openWindows(
   const rows = task.store(store);
   const each = task.guarded(next);
   const suffix = member === 0 ? "" : member;
-  const observed = task.mark(`${store.name}.time${suffix}`);
+  const observed = task.time(`${store.name}.time${suffix}`);
   const closed = task.mark(`${store.name}.closed${suffix}`);
   return {
     rows,
     observed,
     each,
+    late: () => task.late(store.name, observed.ms),
     close(beforeMs, headers) {
       const last = beforeMs - 1 - spanMs;
       if (beforeMs <= closed.ms || last < 0) return;

@@ -7,18 +7,44 @@ import type {
   StateStore,
   ValueTransformer,
   VersionedStateStore,
+  WindowStateStore,
 } from "../dsl/processor.ts";
 import { msOf } from "../dsl/windows.ts";
 import { UsageError } from "../../core/errors.ts";
 import type { MakeStep, Step } from "../node.ts";
 import { refusePromise } from "../promises.ts";
+import { TimeStore } from "../stores/time_store.ts";
 import { VersionedStore } from "../stores/versioned_store.ts";
 import type { TaskParts } from "../task_parts.ts";
+import { typeOf } from "../values.ts";
 import type { Derivation, TableStore } from "./tables.ts";
 
 type Context = ProcessorContext<unknown, unknown, Record<string, never>>;
 
-type AnyStateStore = VersionedStateStore<unknown, unknown> | StateStore<unknown, unknown>;
+type AnyStateStore =
+  | VersionedStateStore<unknown, unknown>
+  | StateStore<unknown, unknown>
+  | WindowStateStore<unknown, unknown>;
+
+function windowStateStore(
+  rows: TimeStore<unknown, unknown>,
+  { now, late }: { now(): number; late(): void },
+): WindowStateStore<unknown, unknown> {
+  const checkedTime = (time: number) => {
+    if (Number.isSafeInteger(time) && time >= 0) return time;
+    throw new UsageError(`invalid time ${time} for a window store; expected milliseconds since 1970`);
+  };
+  return {
+    get: (key, time) => rows.get(key, checkedTime(time))?.value ?? null,
+    put(key, time, value) {
+      if (!rows.put(key, { time: checkedTime(time), value, timestamp: now() }) && value !== null) late();
+    },
+    delete: (key, time) => void rows.put(key, { time: checkedTime(time), value: null, timestamp: now() }),
+    fetch: (key, from, to) => rows.fetch(key, from, to).map(({ time, value }) => [time, value]),
+    fetchAll: (from, to) =>
+      Array.from(rows.between(from, to), ([key, { time, value }]) => [key, time, value]),
+  };
+}
 
 /** A store as a processor sees it: its changes have the time of the record on its way. */
 function stateStore(rows: ReturnType<TableStore["open"]>, time: () => number): AnyStateStore {
@@ -44,10 +70,15 @@ class TaskContext {
     this.#task = task;
     this.#next = task.guarded(next);
     this.stores = Object.fromEntries(
-      Object.entries(stores).map(([name, spec]) => [
-        name,
-        stateStore(task.store(spec), () => this.current.timestamp),
-      ]),
+      Object.entries(stores).map(([name, spec]) => {
+        const rows = task.store<ReturnType<typeof spec.open>>(spec);
+        const now = () => this.current.timestamp;
+        const late = () => task.late(spec.name, task.streamTimeMs);
+        return [
+          name,
+          rows instanceof TimeStore ? windowStateStore(rows, { now, late }) : stateStore(rows, now),
+        ];
+      }),
     );
   }
 
@@ -71,13 +102,18 @@ class TaskContext {
     return this.#task.source.offset;
   }
 
-  readonly forward: Context["forward"] = ({ key, value, timestamp, headers }) =>
+  readonly forward: Context["forward"] = (record) => {
+    if (typeof record !== "object" || record === null || Array.isArray(record)) {
+      throw new UsageError("forward: its argument is no record; expected { key, value }");
+    }
+    const { key, value, timestamp, headers } = record;
     this.#next(
       key ?? null,
       value ?? null,
       timestamp ?? this.current.timestamp,
       headers ?? this.current.headers,
     );
+  };
 
   readonly schedule: Context["schedule"] = (every, clock, act) => {
     if (clock !== "stream" && clock !== "wall") {
@@ -91,7 +127,7 @@ class TaskContext {
 }
 
 export const stepOfProcessor = (
-  processor: (context: Context) => (record: ProcessorRecord<unknown, unknown>) => void,
+  processor: (context: Context) => (record: ProcessorRecord<unknown, unknown>) => unknown,
   stores: DeclaredStores,
   keepsKeys = false,
 ): MakeStep =>
@@ -108,7 +144,14 @@ export const stepOfProcessor = (
   return (key, value, timestamp, headers) => {
     const record = { key, value, timestamp, headers };
     context.current = record;
-    refusePromise(process(record), "the result of a processor");
+    const result = process(record);
+    if (typeof result !== "object" || result === null) return;
+    refusePromise(result, "the result of a processor");
+    if (Symbol.asyncIterator in result) {
+      throw new UsageError("a processor cannot wait; mapAsync and mapValuesAsync can");
+    }
+    if (typeOf(result) !== "Generator") return;
+    for (const made of result as Iterable<Parameters<Context["forward"]>[0]>) context.forward(made);
   };
 };
 

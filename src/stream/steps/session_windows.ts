@@ -2,6 +2,7 @@
 
 import type { SessionWindows } from "../dsl/windows.ts";
 import type { MakeStep } from "../node.ts";
+import type { TimeRow } from "../stores/time_store.ts";
 import { added, type Aggregation } from "./aggregates.ts";
 import { openWindows, type WindowState } from "./open_windows.ts";
 
@@ -17,22 +18,25 @@ export const aggregatingSessions = (
   aggregation: SessionAggregation,
 ): MakeStep =>
 (task, next) => {
-  const { rows, observed, each, close } = openWindows(task, state, {
+  const { rows, observed, each, close, late } = openWindows(task, state, {
     spanMs: 0,
     windowOf: (key, { time, second }) => ({ key, start: second, end: time }),
     isTimedByEnd: true,
     next,
   });
+  if (onClose) observed.onAdvance = () => close(observed.ms - graceMs - gapMs, []);
   return (key, value, timestamp, headers) => {
     if (key === null) return;
-    if (timestamp > observed.ms) observed.ms = timestamp;
+    observed.see(timestamp);
     const closedMs = observed.ms - graceMs - gapMs;
     if (onClose) close(closedMs, headers);
     let [start, end] = [timestamp, timestamp];
     let aggregate: unknown = aggregation.initial?.() ?? null;
-    const merged = rows.fetch(key, timestamp - gapMs, Infinity)
-      .filter((session) => session.second <= timestamp + gapMs);
-    for (const session of merged) {
+    const merged: TimeRow<unknown>[] = [];
+    for (const session of rows.scan(key, timestamp - gapMs, Infinity)) {
+      // Sessions do not overlap, so all others begin later still.
+      if (session.second > timestamp + gapMs) break;
+      merged.push(session);
       aggregate = aggregate === null
         ? session.value
         : aggregation.merge(aggregate, session.value, key) ?? null;
@@ -51,6 +55,6 @@ export const aggregatingSessions = (
       const previous = state.sendsPrevious ? rows.get(key, end, start)?.value ?? null : null;
       rows.put(key, { time: end, second: start, value: aggregate, timestamp });
       if (!onClose) each({ key, start, end }, { next: aggregate, previous }, end, headers);
-    }
+    } else late();
   };
 };

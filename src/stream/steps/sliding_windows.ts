@@ -80,7 +80,7 @@ export const aggregatingSlidingWindows = (
   aggregation: Aggregation,
 ): MakeStep =>
 (task, next) => {
-  const { rows, observed, each, close } = openWindows(task, state, {
+  const { rows, observed, each, close, late } = openWindows(task, state, {
     spanMs: differenceMs,
     windowOf: (key, { time }) => ({ key, start: time, end: time + differenceMs }),
     isTimedByEnd: false,
@@ -105,11 +105,12 @@ export const aggregatingSlidingWindows = (
     },
   };
 
+  if (onClose) observed.onAdvance = () => close(observed.ms - graceMs, []);
   return (key, value, timestamp, headers) => {
     if (key === null || value === null) return;
-    if (timestamp > observed.ms) observed.ms = timestamp;
+    observed.see(timestamp);
     const closedMs = observed.ms - graceMs;
-    if (timestamp + differenceMs < closedMs) return;
+    if (timestamp + differenceMs < closedMs) return late();
     const record = { key, value, timestamp, headers };
     if (timestamp < differenceMs) return takeEarly(writer, record);
     take(writer, record);

@@ -77,11 +77,24 @@ function releasing(join: StreamJoin, task: TaskParts, next: Step) {
       if (isOver(one.side, one.row.time, nowMs)) released.push(one);
       else waiting.add(one.side);
     }
-    for (const { side, rows, key, row } of released) {
-      rows.put(key, { time: row.time, value: null, timestamp: row.time });
-      for (const value of row.value) next(key, pairOf(side, value, null), row.time, []);
-    }
+    for (const one of released) passOn(one, next);
   };
+}
+
+/** Passes on all records that can get no match any more, when the time has gone on without a record. */
+function releaseAll(join: StreamJoin, task: TaskParts, { nowMs, next }: { nowMs: number; next: Step }): void {
+  for (const side of [join.right, join.left]) {
+    if (side.unmatched === null) continue;
+    const rows = task.store(side.unmatched);
+    for (const [key, row] of rows.between(0, nowMs - side.afterMs - join.graceMs - 1)) {
+      passOn({ side, rows, key, row }, next);
+    }
+  }
+}
+
+function passOn({ side, rows, key, row }: Unmatched, next: Step): void {
+  rows.put(key, { time: row.time, value: null, timestamp: row.time });
+  for (const value of row.value) next(key, pairOf(side, value, null), row.time, []);
 }
 
 /** The values of two records, those of the left side first. */
@@ -95,7 +108,7 @@ export const joiningStreams = (join: StreamJoin, side: JoinSide): MakeStep => (t
   const others = task.store(other.store);
   const ownUnmatched = side.unmatched && task.store(side.unmatched);
   const othersUnmatched = other.unmatched && task.store(other.unmatched);
-  const observed = task.mark(`${join.left.store.name}.time`);
+  const observed = task.time(`${join.left.store.name}.time`);
   // When the joiner throws for one pair, the others are still joined.
   const each = task.guarded((key, pair, timestamp, headers) => {
     const [left, right] = pair as ReturnType<typeof pairOf>;
@@ -103,16 +116,20 @@ export const joiningStreams = (join: StreamJoin, side: JoinSide): MakeStep => (t
   });
   const due = task.mark(`${join.left.store.name}.due`);
   const release = releasing(join, task, each);
+  if (side.isLeft) observed.onAdvance = () => releaseAll(join, task, { nowMs: observed.ms, next: each });
 
   return (key, value, timestamp, headers) => {
-    if (timestamp > observed.ms) observed.ms = timestamp;
+    observed.see(timestamp);
     if (value === null) return;
     if (key === null) {
       if (ownUnmatched !== null) each(key, pairOf(side, value, null), timestamp, headers);
       return;
     }
-    own.append(key, timestamp, value);
-    if (timestamp === observed.ms) release(side, timestamp);
+    const isKept = own.append(key, timestamp, value);
+    if (!isKept || timestamp + side.afterMs + join.graceMs < observed.ms) {
+      task.late(side.store.name, observed.ms);
+    }
+    if (timestamp >= observed.ms) release(side, observed.ms);
     const last = timestamp + side.afterMs;
     const partners = others.fetch(key, Math.max(0, timestamp - side.beforeMs), last);
     for (const partner of partners) {

@@ -28,7 +28,7 @@ export interface SuppressState {
 
 export const suppressing = ({ store }: SuppressState, options: Suppressed): MakeStep => (task, next) => {
   const held = task.store(store);
-  const observed = task.mark(`${store.name}.time`);
+  const observed = task.time(`${store.name}.time`);
   const each = task.guarded(next);
   const isFinal = options.until === "windowCloses";
 
@@ -38,15 +38,18 @@ export const suppressing = ({ store }: SuppressState, options: Suppressed): Make
     // Nothing was passed on for a window that was removed before it closed.
     if (now !== null || !isFinal) each(key, { next: now, previous }, timestamp, []);
   };
+  const releaseDue = observed.onAdvance = () => {
+    for (const [key, row] of held.between(0, observed.ms - options.ms)) release(key, row);
+  };
   const isFull = () => held.size > options.maxRecords || held.usedBytes > options.maxBytes;
 
   return changeStep((key, change, timestamp) => {
-    if (timestamp > observed.ms) observed.ms = timestamp;
+    observed.see(timestamp);
     const former = held.fetch(key, 0, Infinity)[0];
     const time = former?.time ?? (isFinal ? (key as Windowed<unknown>).end : timestamp);
     const seen = former === undefined ? change.previous : former.value[2]!;
     held.put(key, { time, value: [change.next, change.previous, seen], timestamp });
-    for (const [other, row] of [...held.between(0, observed.ms - options.ms)]) release(other, row);
+    releaseDue();
     if (!isFull()) return;
     if (!options.emitsEarly) {
       throw new StateMemoryError(`"${store.name}" holds ${held.size} changes back, more than it may`);

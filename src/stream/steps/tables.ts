@@ -47,7 +47,8 @@ export const keepingVersions = (state: TableState): MakeStep => (task, next) => 
     if (key === null) return;
     const previous = state.sendsPrevious ? rows.get(key)?.value ?? null : null;
     const placed = rows.put(key, value, timestamp);
-    if (placed !== "expired") next(key, changeOf(value, previous, placed === "late"), timestamp, headers);
+    if (placed === "expired") task.late(state.store!.name, task.streamTimeMs);
+    else next(key, changeOf(value, previous, placed === "late"), timestamp, headers);
   };
 };
 

@@ -11,19 +11,23 @@ export const aggregatingWindows = (
   aggregation: Aggregation,
 ): MakeStep =>
 (task, next) => {
-  const { rows, observed, each, close } = openWindows(task, state, {
+  const { rows, observed, each, close, late } = openWindows(task, state, {
     spanMs: sizeMs - 1,
     windowOf: (key, { time }) => ({ key, start: time, end: time + sizeMs }),
     isTimedByEnd: false,
     next,
   });
+  if (onClose) observed.onAdvance = () => close(observed.ms - graceMs, []);
   return (key, value, recordTimestamp, headers) => {
     if (key === null) return;
-    if (recordTimestamp > observed.ms) observed.ms = recordTimestamp;
+    observed.see(recordTimestamp);
     const closedMs = observed.ms - graceMs;
     const first = Math.max(0, recordTimestamp - startMs - sizeMs + advanceMs);
     for (let start = startMs + first - first % advanceMs; start <= recordTimestamp; start += advanceMs) {
-      if (start + sizeMs <= closedMs) continue;
+      if (start + sizeMs <= closedMs) {
+        late();
+        continue;
+      }
       const former = rows.get(key, start);
       const previous = former === null ? null : former.value;
       const timestamp = former === null ? recordTimestamp : Math.max(recordTimestamp, former.timestamp);

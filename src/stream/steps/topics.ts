@@ -5,6 +5,7 @@ import { topicNameProblem } from "../../core/topic_names.ts";
 import { SCHEMA_HEADERS } from "../../schemas/wire_format.ts";
 import type { MakeStep, Step, TopicName } from "../node.ts";
 import { missingFor, type Serdes } from "../serde.ts";
+import { typeOf } from "../values.ts";
 import { whenReady } from "./when_ready.ts";
 
 /** Refuses a wrong name here, where the record is still known; the cluster would refuse it later. */
@@ -14,22 +15,40 @@ export function checkedTopic(name: string): string {
   return name;
 }
 
-export const reading = (name: TopicName, serdes: Serdes): MakeStep => (task, next) => {
-  const topic = task.topic(name);
-  const { keySerde, valueSerde } = serdes;
-  const read: Step = (key, value, timestamp, headers) =>
-    next(
-      key === null ? null : keySerde.deserialize(key as Uint8Array, topic, headers),
-      value === null ? null : valueSerde.deserialize(value as Uint8Array, topic, headers),
-      timestamp,
-      headers,
-    );
+export interface ReadingOptions extends Serdes {
+  /** Returns the time of a record in place of its timestamp. */
+  readonly timestampOf?: ((value: unknown, key: unknown, timestamp: number) => number | Date) | undefined;
+}
+
+function checkedTime(time: unknown): number {
+  const ms = typeOf(time) === "Date" ? (time as Date).getTime() : time;
+  if (typeof ms === "number" && ms >= 0 && ms <= Number.MAX_SAFE_INTEGER) return Math.floor(ms);
+  throw new UsageError(
+    `timestamp: its function returned the ${typeof time} ${time}; expected a Date, or milliseconds since 1970`,
+  );
+}
+
+export const reading = (serdes: ReadingOptions): MakeStep => (task, next) => {
+  const { keySerde, valueSerde, timestampOf } = serdes;
+  const read: Step = (keyBytes, valueBytes, ownTimestamp, headers) => {
+    const topic = task.sourceTopic;
+    if (timestampOf === undefined) task.see(ownTimestamp);
+    const key = keyBytes === null ? null : keySerde.deserialize(keyBytes as Uint8Array, topic, headers);
+    const value = valueBytes === null
+      ? null
+      : valueSerde.deserialize(valueBytes as Uint8Array, topic, headers);
+    if (timestampOf === undefined) return next(key, value, ownTimestamp, headers);
+    const timestamp = value === null ? ownTimestamp : checkedTime(timestampOf(value, key, ownTimestamp));
+    // A tombstone has no value with a time, and the time at which it was written would close windows early.
+    if (value !== null) task.see(timestamp);
+    next(key, value, value === null ? Math.max(0, task.streamTimeMs) : timestamp, headers);
+  };
   if (!keySerde.beforeReading && !valueSerde.beforeReading) return read;
   return whenReady(
     task,
     read,
     (key, value, _, headers) =>
-      missingFor(serdes, topic, {
+      missingFor(serdes, task.sourceTopic, {
         key: key as Uint8Array | null,
         value: value as Uint8Array | null,
         headers,
@@ -37,17 +56,29 @@ export const reading = (name: TopicName, serdes: Serdes): MakeStep => (task, nex
   );
 };
 
+export type Partitioner = (value: unknown, key: unknown, count: number) => number;
+
 export interface WritingOptions extends Serdes {
   /** Whether the key and the value are those of the source record: its bytes can be copied. */
   readonly hasSourceKey?: boolean;
   readonly hasSourceValue?: boolean;
   /** Names the partition of a record, which its key chooses otherwise. */
   readonly partitionOf?: (value: unknown) => number;
+  /** The same for a program, which gets the number of partitions. */
+  readonly partitioner?: Partitioner | undefined;
+}
+
+function checkedPartition(partition: number, count: number): number {
+  if (Number.isInteger(partition) && partition >= 0 && partition < count) return partition;
+  throw new UsageError(
+    `partitioner: its function returned ${partition}; expected a number from 0 to ${count - 1}`,
+  );
 }
 
 export const writing = (
   name: TopicName | ((value: unknown, key: unknown) => string),
-  { keySerde, valueSerde, hasSourceKey = false, hasSourceValue = false, partitionOf }: WritingOptions,
+  { keySerde, valueSerde, hasSourceKey = false, hasSourceValue = false, partitionOf, partitioner }:
+    WritingOptions,
 ): MakeStep =>
 (task) => {
   const fixed = typeof name === "function" ? null : task.topic(name);
@@ -55,7 +86,13 @@ export const writing = (
   const topicOf = (value: unknown, key: unknown) => fixed ?? checkedTopic(topicFor!(value, key));
   // They say how the bytes of the source are written.
   const outdated = [hasSourceKey ? "" : SCHEMA_HEADERS.key, hasSourceValue ? "" : SCHEMA_HEADERS.value];
-  const write: Step = (key, value, timestamp, headers) => {
+  const isInternal = typeof name !== "function" && name.repartition !== undefined;
+  const inForm = isInternal ? task.keyFor(fixed!, keySerde) : null;
+  // Later tasks must let their time go on that far, although a processor may have chosen a later one than its task's.
+  const sent = isInternal ? task.mark("sent") : { ms: Infinity };
+  const write: Step = (given, value, timestamp, headers) => {
+    const key = inForm === null ? given : inForm(given);
+    if (timestamp > sent.ms) sent.ms = timestamp;
     const topic = topicOf(value, key);
     task.send(topic, {
       key: hasSourceKey ? task.source.key : key === null ? null : keySerde.serialize(key, topic),
@@ -63,7 +100,10 @@ export const writing = (
       timestamp,
       headers: headers.length === 0 ? headers : headers.filter(({ key }) => !outdated.includes(key)),
       partition: partitionOf?.(value),
-      partitionKey: key === null || partitionOf ? undefined : keySerde.partitionKey?.(key, topic),
+      partitioner: partitioner && ((count) => checkedPartition(partitioner(value, key, count), count)),
+      partitionKey: key === null || partitionOf || partitioner
+        ? undefined
+        : keySerde.partitionKey?.(key, topic),
     });
   };
   if (!keySerde.beforeWriting && !valueSerde.beforeWriting) return write;

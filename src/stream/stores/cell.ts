@@ -1,9 +1,12 @@
 /**
- * How stores hold values. Programs may change an object after they have stored it, so objects are held as bytes, and
- * parsed for each reader. Numbers, texts and booleans are held as they are, which is faster.
+ * How stores hold values. Programs may change an object after they have stored it, so values are held as they are
+ * written, and parsed for each reader.
  */
 
-import type { AnySerde } from "../serde.ts";
+import { decodeUtf8 } from "../../core/bytes.ts";
+import { type AnySerde, storedSerde, textSerde } from "../serde.ts";
+import { bytesOfText } from "../small_bytes.ts";
+import { storedText, valueOfStored } from "../values.ts";
 
 /** A value, and the largest timestamp of its records. */
 export interface Timed<V> {
@@ -11,37 +14,59 @@ export interface Timed<V> {
   readonly timestamp: number;
 }
 
-/** A value as it is held: bytes, or a number, text or boolean. */
-export type Cell = Timed<unknown>;
+/** The bytes of a value. Text stands for its UTF-8, and a number for its JSON: both are faster and smaller. */
+export type Held = Uint8Array | string | number;
 
-/** The memory that an object with two fields and its place in a map take, without the value. */
-const CELL_BYTES = 96;
+export interface Cell {
+  readonly held: Held;
+  readonly timestamp: number;
+}
+
 /** The memory that an array of bytes takes, without its bytes. */
 const ARRAY_BYTES = 200;
 
-export function cellBytes({ value }: Cell): number {
-  if (typeof value === "string") return CELL_BYTES + value.length;
-  return value instanceof Uint8Array ? CELL_BYTES + ARRAY_BYTES + value.length : CELL_BYTES;
+/** About how much memory a value takes. */
+export function heldBytes(held: Held | null): number {
+  if (typeof held === "string") return 32 + held.length;
+  return held instanceof Uint8Array ? ARRAY_BYTES + held.length : 0;
 }
 
-/** The cell of a value that `bytes` are. */
-export function cellOf(value: unknown, bytes: Uint8Array, serde: AnySerde, timestamp: number): Cell {
-  const isHeld = serde.isExact === true && typeof value !== "object";
-  return { value: isHeld ? value : bytes.slice(), timestamp };
+export function bytesOfHeld(held: Held): Uint8Array {
+  return typeof held === "object" ? held : bytesOfText(String(held));
 }
 
-/** The cell of a changelog's record; null for a tombstone, and for null in JSON. */
-export function restoredCell(
-  bytes: Uint8Array | null,
-  serde: AnySerde,
-  { store, timestamp }: { readonly store: string; readonly timestamp: number },
-): Cell | null {
-  const value: unknown = bytes === null ? null : serde.deserialize(bytes, store) ?? null;
-  return value === null ? null : cellOf(value, bytes!, serde, timestamp);
-}
+/** Converts the values of one store. */
+export class ValueCodec<V> {
+  readonly #serde: AnySerde;
+  readonly #store: string;
 
-/** What a cell holds. */
-export function valueIn<V>(cell: Cell, serde: AnySerde, store: string): Timed<V> {
-  if (!(cell.value instanceof Uint8Array)) return cell as Timed<V>;
-  return { value: serde.deserialize(cell.value, store), timestamp: cell.timestamp };
+  constructor(serde: AnySerde, store: string) {
+    this.#serde = serde;
+    this.#store = store;
+  }
+
+  /** Null for a removal. */
+  heldOf(value: V | null): Held | null {
+    if (value === null || value === undefined) return null;
+    if (this.#serde === storedSerde) return Number.isFinite(value) ? value as number : storedText(value);
+    if (this.#serde === textSerde && typeof value === "string") return value;
+    return new Uint8Array(this.#serde.serialize(value, this.#store));
+  }
+
+  /** Null for a tombstone, and for null in JSON. Throws for bytes that the serde cannot read. */
+  restored(bytes: Uint8Array | null): Held | null {
+    if (bytes === null) return null;
+    const isText = this.#serde === storedSerde || this.#serde === textSerde;
+    const held = isText ? decodeUtf8(bytes, 0, bytes.length) : new Uint8Array(bytes);
+    return (this.valueOf(held) ?? null) === null ? null : held;
+  }
+
+  valueOf(held: Held): V {
+    if (typeof held === "object") return this.#serde.deserialize(held, this.#store);
+    return (typeof held === "string" && this.#serde === storedSerde ? valueOfStored(held) : held) as V;
+  }
+
+  timed(cell: Cell | null): Timed<V> | null {
+    return cell === null ? null : { value: this.valueOf(cell.held), timestamp: cell.timestamp };
+  }
 }

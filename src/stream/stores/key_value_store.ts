@@ -1,8 +1,9 @@
-/** A table in memory: the last value of each key. */
+/** A table: the last value of each key. */
 
 import type { AnySerde } from "../serde.ts";
-import { type Cell, cellBytes, cellOf, restoredCell, type Timed, valueIn } from "./cell.ts";
-import { bytesOfId, KeyCodec } from "./key_codec.ts";
+import { type Timed, ValueCodec } from "./cell.ts";
+import { KeyCodec } from "./key_codec.ts";
+import type { Rows } from "./rows.ts";
 import type { Store, StoreParts, StoreSpec } from "./store.ts";
 
 export interface KeyValueOptions {
@@ -12,84 +13,67 @@ export interface KeyValueOptions {
   readonly source?: StoreSpec["source"];
 }
 
+/** How many scans are followed at a time: a program may leave one unfinished. */
+const MAX_SCANS = 8;
+
 export class KeyValueStore<K, V> implements Store {
-  readonly #name: string;
-  readonly #keys: KeyCodec<K>;
-  readonly #serde: AnySerde;
+  readonly keys: KeyCodec<K>;
+  readonly #values: ValueCodec<V>;
   readonly #parts: StoreParts;
-  readonly #cells = new Map<string, Cell>();
-  /** The ids in order, while none has come or gone since somebody asked. */
-  #sorted: string[] | null = null;
-  #usedBytes = 0;
+  readonly #rows: Rows;
+  /** For each scan in progress, the ids that were added since it began. */
+  #scans: Set<string>[] = [];
 
   constructor({ name, keySerde, valueSerde }: KeyValueOptions, parts: StoreParts) {
-    this.#name = name;
-    this.#keys = new KeyCodec(keySerde, name);
-    this.#serde = valueSerde;
+    this.keys = new KeyCodec(keySerde, name, parts.keyForm);
+    this.#values = new ValueCodec(valueSerde, name);
     this.#parts = parts;
-  }
-
-  get size(): number {
-    return this.#cells.size;
+    this.#rows = parts.rows();
   }
 
   get(key: K): Timed<V> | null {
-    const cell = this.#cells.get(this.#keys.idOf(key));
-    return cell === undefined ? null : valueIn(cell, this.#serde, this.#name);
+    return this.#values.timed(this.#rows.get(this.keys.idOf(key)));
   }
 
   /** Null removes the key. */
   put(key: K, value: V | null, timestamp: number): void {
-    const id = this.#keys.idOf(key);
-    if (value === null || value === undefined) {
-      this.#set(id, null);
-      this.#parts.changed(bytesOfId(id), null, timestamp);
-    } else {
-      const bytes = this.#serde.serialize(value, this.#name);
-      this.#set(id, cellOf(value, bytes, this.#serde, timestamp));
-      this.#parts.changed(bytesOfId(id), bytes, timestamp);
+    const id = this.keys.idOf(key);
+    const held = this.#values.heldOf(value);
+    this.#parts.checkSize(id, held);
+    if (this.#scans.length > 0 && this.#rows.get(id) === null) {
+      for (const added of this.#scans) added.add(id);
     }
+    this.#rows.put(id, held, timestamp);
   }
 
   restore(key: Uint8Array, value: Uint8Array | null, timestamp: number): void {
-    this.#set(this.#keys.restoredId(key), restoredCell(value, this.#serde, { store: this.#name, timestamp }));
+    this.#rows.set(this.keys.restoredId(key), this.#values.restored(value), timestamp);
   }
 
-  /** The rows from one key to another, both included, in the order of their bytes. */
+  /** As {@link restore} for a record of the table's topic that the changelog lacks. */
+  takeOver(key: Uint8Array, value: Uint8Array | null, timestamp: number): void {
+    this.#rows.put(this.keys.restoredId(key), this.#values.restored(value), timestamp);
+  }
+
+  /** The rows from one key to another, both included, in the order of their bytes; without those added meanwhile. */
   *range(from: K | null, to: K | null): Generator<[K, Timed<V>]> {
-    const first = from === null ? "" : this.#keys.idOf(from);
-    const last = to === null ? null : this.#keys.idOf(to);
-    this.#sorted ??= [...this.#cells.keys()].sort();
-    for (const id of this.#sorted) {
-      if (id < first) continue;
-      if (last !== null && id > last) return;
-      const cell = this.#cells.get(id);
-      if (cell !== undefined) yield [this.#keys.keyOf(id), valueIn(cell, this.#serde, this.#name)];
+    const first = from === null ? "" : this.keys.idOf(from);
+    const added = new Set<string>();
+    this.#scans = [...this.#scans.slice(1 - MAX_SCANS), added];
+    try {
+      for (const [id, cell] of this.#rows.range(first, to === null ? null : `${this.keys.idOf(to)}\0`)) {
+        if (!added.has(id)) yield [this.keys.keyOf(id), this.#values.timed(cell)!];
+      }
+    } finally {
+      this.#scans = this.#scans.filter((one) => one !== added);
     }
-  }
-
-  close(): void {
-    this.#parts.memory.take(-this.#usedBytes, this.#name);
-    this.#usedBytes = 0;
-    this.#cells.clear();
-    this.#sorted = null;
-  }
-
-  #set(id: string, cell: Cell | null): void {
-    const former = this.#cells.get(id);
-    const bytes = (cell === null ? 0 : cellBytes(cell) + id.length) -
-      (former === undefined ? 0 : cellBytes(former) + id.length);
-    this.#parts.memory.take(bytes, this.#name);
-    this.#usedBytes += bytes;
-    if ((former === undefined) !== (cell === null)) this.#sorted = null;
-    if (cell === null) this.#cells.delete(id);
-    else this.#cells.set(id, cell);
   }
 }
 
 export function keyValueStore<K, V>(options: KeyValueOptions): StoreSpec<KeyValueStore<K, V>> {
   return {
     name: options.name,
+    layout: "rows by key",
     retentionMs: null,
     ...(options.source === undefined ? {} : { source: options.source }),
     open: (parts) => new KeyValueStore<K, V>(options, parts),

@@ -7,20 +7,39 @@ export class StateMemoryError extends TaskError {
   override readonly name = "StateMemoryError";
 }
 
-const DEFAULT_LIMIT_BYTES = 512 * 1024 * 1024;
+export const DEFAULT_LIMIT_BYTES = 536_870_912;
+export const DEFAULT_CACHE_BYTES = 33_554_432;
 
-/** Counts about how much memory the stores take. */
+/** The rows of a table on disk that are in memory. */
+interface Cache {
+  readonly usedBytes: number;
+  evict(): void;
+}
+
+/** Counts about how much memory the stores take: those that are in memory, and the caches of those on disk. */
 export class StateMemory {
   readonly limitBytes: number;
   usedBytes = 0;
   /** Frees memory of a standby; false when there is none. */
   onFull: () => boolean = () => false;
 
-  constructor(limitBytes: number = DEFAULT_LIMIT_BYTES) {
+  readonly caches: Set<Cache> = new Set();
+  cachedBytes = 0;
+  readonly #cacheBytes: number;
+
+  constructor(limitBytes: number = DEFAULT_LIMIT_BYTES, cacheBytes: number = DEFAULT_CACHE_BYTES) {
     this.limitBytes = limitBytes;
+    this.#cacheBytes = cacheBytes;
   }
 
-  /** Takes `bytes` for a store, or gives them back when they are below zero. */
+  /** Empties the largest caches while all together are too large, so that small stores stay in memory. */
+  trimCaches(): void {
+    while (this.cachedBytes > this.#cacheBytes) {
+      [...this.caches].reduce((one, other) => other.usedBytes > one.usedBytes ? other : one).evict();
+    }
+  }
+
+  /** Takes `bytes` for a store in memory, or gives them back when they are below zero. */
   take(bytes: number, store: string): void {
     while (bytes > 0 && this.usedBytes + bytes > this.limitBytes) {
       if (this.onFull()) continue;

@@ -2,6 +2,8 @@
 
 import type { AnySerde } from "../serde.ts";
 import { bytesOfId, idOfBytes, KeyCodec } from "./key_codec.ts";
+import { PREFIX_LENGTH, prefixOf } from "./ordered_ids.ts";
+import type { Rows } from "./rows.ts";
 import type { Store, StoreParts, StoreSpec } from "./store.ts";
 
 /** A row that looks up another one. */
@@ -20,71 +22,39 @@ export interface SubscriptionOptions {
   readonly keySerde: AnySerde;
 }
 
-/** The memory that a subscriber and its key take, and that a foreign key takes. */
-const ROW_BYTES = 130;
-const FOREIGN_KEY_BYTES = 200;
-
 export class SubscriptionStore implements Store {
-  readonly #name: string;
   readonly #foreignKeys: KeyCodec<unknown>;
   readonly #keys: KeyCodec<unknown>;
-  readonly #parts: StoreParts;
-  readonly #rows = new Map<string, Map<string, Subscriber>>();
-  #usedBytes = 0;
+  /** By foreign key and key. */
+  readonly #rows: Rows;
 
   constructor({ name, foreignKeySerde, keySerde }: SubscriptionOptions, parts: StoreParts) {
-    this.#name = name;
-    this.#foreignKeys = new KeyCodec(foreignKeySerde, name);
-    this.#keys = new KeyCodec(keySerde, name);
-    this.#parts = parts;
+    this.#foreignKeys = new KeyCodec(foreignKeySerde, name, parts.keyForm);
+    this.#keys = new KeyCodec(keySerde, name, parts.keyForm);
+    // In the changelog, the length of the foreign key comes last.
+    this.#rows = parts.rows((id) => bytesOfId(id.slice(PREFIX_LENGTH) + id.slice(0, PREFIX_LENGTH)));
   }
 
   /** The rows that look up a key, in the order of the bytes of their keys. */
   *of(foreignKey: unknown): Generator<[unknown, Subscriber]> {
-    const rows = this.#rows.get(this.#foreignKeys.idOf(foreignKey));
-    if (rows === undefined) return;
-    for (const id of [...rows.keys()].sort()) yield [this.#keys.keyOf(id), rows.get(id)!];
+    const prefix = prefixOf(this.#foreignKeys.idOf(foreignKey));
+    for (const [id, { held }] of this.#rows.range(prefix, null)) {
+      if (!id.startsWith(prefix)) return;
+      const [hash, partition] = numberBehind(held as Uint8Array);
+      yield [this.#keys.keyOf(id.slice(prefix.length)), { partition, hash }];
+    }
   }
 
   /** Null removes the row from those that look up the key. */
   put(foreignKey: unknown, key: unknown, subscriber: Subscriber | null, timestamp: number): void {
-    const [foreignId, id] = [this.#foreignKeys.idOf(foreignKey), this.#keys.idOf(key)];
-    this.#set(foreignId, id, subscriber);
-    const value = subscriber && withNumber(subscriber.hash, subscriber.partition);
-    this.#parts.changed(withNumber(foreignId + id, foreignId.length), value, timestamp);
+    const id = prefixOf(this.#foreignKeys.idOf(foreignKey)) + this.#keys.idOf(key);
+    this.#rows.put(id, subscriber && withNumber(subscriber.hash, subscriber.partition).slice(), timestamp);
   }
 
   restore(key: Uint8Array, value: Uint8Array | null): void {
     const [ids, foreignLength] = numberBehind(key);
-    const [hash, partition] = value === null ? [] : numberBehind(value);
-    const subscriber = hash === undefined ? null : { hash, partition: partition! };
-    this.#set(ids.slice(0, foreignLength), ids.slice(foreignLength), subscriber);
-  }
-
-  close(): void {
-    this.#parts.memory.take(-this.#usedBytes, this.#name);
-    this.#usedBytes = 0;
-    this.#rows.clear();
-  }
-
-  #set(foreignId: string, id: string, subscriber: Subscriber | null): void {
-    const rows = this.#rows.get(foreignId) ?? new Map<string, Subscriber>();
-    const [rowBytes, foreignBytes] = [ROW_BYTES + id.length, FOREIGN_KEY_BYTES + foreignId.length];
-    if (subscriber !== null) {
-      if (rows.size === 0) this.#take(foreignBytes);
-      if (!rows.has(id)) this.#take(rowBytes);
-      this.#rows.set(foreignId, rows.set(id, subscriber));
-    } else if (rows.delete(id)) {
-      this.#take(-rowBytes);
-      if (rows.size > 0) return;
-      this.#take(-foreignBytes);
-      this.#rows.delete(foreignId);
-    }
-  }
-
-  #take(bytes: number): void {
-    this.#parts.memory.take(bytes, this.#name);
-    this.#usedBytes += bytes;
+    const id = prefixOf(ids.slice(0, foreignLength)) + ids.slice(foreignLength);
+    this.#rows.set(id, value && new Uint8Array(value), 0);
   }
 }
 
@@ -103,6 +73,7 @@ function numberBehind(bytes: Uint8Array): [id: string, number: number] {
 export function subscriptionStore(options: SubscriptionOptions): StoreSpec<SubscriptionStore> {
   return {
     name: options.name,
+    layout: "subscriptions",
     retentionMs: null,
     open: (parts) => new SubscriptionStore(options, parts),
   };

@@ -5,19 +5,30 @@
 
 import { UsageError } from "../../core/errors.ts";
 import type { AnySerde } from "../serde.ts";
-import { type Cell, cellBytes, cellOf, restoredCell, valueIn } from "./cell.ts";
+import { type Cell, type Held, ValueCodec } from "./cell.ts";
 import { bytesOfId, idOfBytes, KeyCodec } from "./key_codec.ts";
+import {
+  AFTER_NUMBERS,
+  idOfNumber,
+  NUMBER_LENGTH,
+  numberIn,
+  PREFIX_LENGTH,
+  prefixOf,
+} from "./ordered_ids.ts";
+import type { Rows } from "./rows.ts";
 import type { Store, StoreParts, StoreSpec } from "./store.ts";
-import { TimeIndex } from "./time_index.ts";
 
 export interface TimeStoreOptions {
   readonly name: string;
+  readonly layout: string;
   readonly keySerde: AnySerde;
   readonly valueSerde: AnySerde;
   /** Null keeps rows until they are removed. */
   readonly retentionMs: number | null;
   /** How many bytes of a changelog's key hold {@link TimeRow.second}: 4 for windows and joins, 8 for sessions. */
   readonly secondBytes: 4 | 8;
+  /** The length of the windows, where all have the same. */
+  readonly windowMs?: number;
 }
 
 export interface TimeRow<V> {
@@ -28,131 +39,129 @@ export interface TimeRow<V> {
   readonly timestamp: number;
 }
 
-/** The memory that the list of a key's rows and the set of a time's keys take, without the rows. */
-const KEY_BYTES = 200;
-const TIME_BYTES = 240;
-
-/** A row as it is held. */
-interface HeldRow extends Cell {
-  readonly time: number;
-  readonly second: number;
-}
-
-/** How many rows are before (`time`, `second`). Most rows that are looked for are among the last. */
-function placeOf(rows: readonly HeldRow[], time: number, second: number): number {
-  let place = rows.length;
-  while (place > 0) {
-    const row = rows[place - 1]!;
-    if (row.time < time || (row.time === time && row.second < second)) break;
-    place--;
-  }
-  return place;
-}
+/** What a row counts for in {@link TimeStore.usedBytes}, besides its key and value. */
+const ROW_BYTES = 400;
+/** The length of the time and the second number in an id. */
+const TIMES_LENGTH = 2 * NUMBER_LENGTH;
 
 export class TimeStore<K, V> implements Store {
-  /** The largest time of a row so far. */
-  observedMs = -1;
+  readonly keys: KeyCodec<K>;
   readonly #options: TimeStoreOptions;
-  readonly #keys: KeyCodec<K>;
+  readonly #values: ValueCodec<V>;
   readonly #parts: StoreParts;
-  readonly #rows = new Map<string, HeldRow[]>();
-  readonly #times = new TimeIndex();
-  #usedBytes = 0;
-  #rowBytes = 0;
-  #count = 0;
-  /** Rows before this time have been removed. */
-  #removedBefore = 0;
+  /** The rows by key, time and second. */
+  readonly #rows: Rows;
+  /** An empty row for each, by time, second and key. */
+  readonly #times: Rows;
+  /** `observedMs` is the largest time of a row so far. No row is before `firstMs`. */
+  readonly #totals: { observedMs: number; firstMs: number; count: number; bytes: number };
 
   constructor(options: TimeStoreOptions, parts: StoreParts) {
     this.#options = options;
-    this.#keys = new KeyCodec(options.keySerde, options.name);
+    this.keys = new KeyCodec(options.keySerde, options.name, parts.keyForm);
+    this.#values = new ValueCodec(options.valueSerde, options.name);
     this.#parts = parts;
+    this.#rows = parts.rows((id) => this.#changelogKey(id));
+    this.#times = parts.rows();
+    this.#totals = parts.totals({ observedMs: -1, firstMs: Number.MAX_SAFE_INTEGER, count: 0, bytes: 0 });
   }
 
   get size(): number {
-    return this.#count;
+    return this.#totals.count;
   }
 
+  /** About how much memory the rows would take. */
   get usedBytes(): number {
-    return this.#usedBytes;
+    return this.#totals.bytes;
+  }
+
+  /** The window that a row stands for. */
+  windowOf({ time, second }: TimeRow<V>): { readonly start: number; readonly end: number } {
+    const { secondBytes, windowMs = 0 } = this.#options;
+    return secondBytes === 8 ? { start: second, end: time } : { start: time, end: time + windowMs };
   }
 
   /** The rows of a key from one time to another, both included, the oldest first. */
   fetch(key: K, from: number, to: number): TimeRow<V>[] {
-    const rows = this.#rows.get(this.#keys.idOf(key));
-    if (rows === undefined) return [];
-    const found: TimeRow<V>[] = [];
-    for (let at = placeOf(rows, Math.max(from, this.#earliest), 0); at < rows.length; at++) {
-      const row = rows[at]!;
-      if (row.time > to) break;
-      found.push(this.#read(row));
+    return [...this.scan(key, from, to)];
+  }
+
+  /** As {@link fetch}, for callers that may not need all. */
+  *scan(key: K, from: number, to: number): Generator<TimeRow<V>> {
+    if (to < 0) return;
+    const prefix = prefixOf(this.keys.idOf(key));
+    const first = prefix + idOfNumber(Math.max(from, this.#earliest));
+    for (const [id, cell] of this.#rows.range(first, prefix + idOfNumber(to) + AFTER_NUMBERS)) {
+      yield this.#read(cell, numberIn(id, prefix.length), numberIn(id, prefix.length + NUMBER_LENGTH));
     }
-    return found;
   }
 
   get(key: K, time: number, second = 0): TimeRow<V> | null {
     if (time < this.#earliest) return null;
-    const rows = this.#rows.get(this.#keys.idOf(key));
-    const row = rows?.[placeOf(rows, time, second)];
-    return row?.time === time && row.second === second ? this.#read(row) : null;
+    const cell = this.#rows.get(this.#idOf(this.keys.idOf(key), time, second));
+    return cell === null ? null : this.#read(cell, time, second);
   }
 
   /** The rows of all keys from one time to another, both included, by time, `second` and key. */
   *between(from: number, to: number): Generator<[K, TimeRow<V>]> {
-    for (const [time, ids] of this.#times.between(Math.max(from, this.#firstHeld), to)) {
-      const found: [string, HeldRow][] = [];
-      for (const id of ids) {
-        const rows = this.#rows.get(id) ?? [];
-        for (let at = placeOf(rows, time, 0); rows[at]?.time === time; at++) found.push([id, rows[at]!]);
-      }
-      found.sort(([, one], [, other]) => one.second - other.second);
-      for (const [id, row] of found) yield [this.#keys.keyOf(id), this.#read(row)];
+    for (const [keyId, time, second] of this.#places(Math.max(from, this.#firstHeld), to)) {
+      yield [
+        this.keys.keyOf(keyId),
+        this.#read(this.#rows.get(this.#idOf(keyId, time, second))!, time, second),
+      ];
     }
   }
 
-  /** Null removes the row. */
-  put(key: K, row: { time: number; second?: number; value: V | null; timestamp: number }): void {
+  /** Null removes the row. Returns false when the row is too old for the store. */
+  put(key: K, row: { time: number; second?: number; value: V | null; timestamp: number }): boolean {
     const { time, second = 0, value, timestamp } = row;
     this.#advance(time);
-    if (time < this.#firstHeld) return;
-    const id = this.#keys.idOf(key);
-    const { name, valueSerde } = this.#options;
-    const isGone = value === null || value === undefined;
-    const bytes = isGone ? null : valueSerde.serialize(value, name);
-    this.#set(id, time, second, bytes && cellOf(value, bytes, valueSerde, timestamp));
-    this.#parts.changed(this.#changelogKey(id, time, second), bytes, timestamp);
+    if (time < this.#firstHeld) return false;
+    const id = this.#idOf(this.keys.idOf(key), time, second);
+    const held = this.#values.heldOf(value);
+    this.#parts.checkSize(id, held);
+    this.#index(id, time, held);
+    this.#rows.put(id, held, timestamp);
+    return true;
   }
 
-  /** Adds a row beside those of the same key and time. */
-  append(key: K, time: number, value: V): void {
-    const last = this.fetch(key, time, time).at(-1);
-    this.put(key, { time, second: last === undefined ? 0 : last.second + 1, value, timestamp: time });
+  /** Adds a row beside those of the same key and time; returns as {@link put} does. */
+  append(key: K, time: number, value: V): boolean {
+    const keyId = this.keys.idOf(key);
+    const isTaken = (second: number) => this.#rows.get(this.#idOf(keyId, time, second)) !== null;
+    // The rows are numbered from 0 without gaps, so a binary search finds the first free number.
+    let [taken, free] = [-1, 0];
+    while (isTaken(free)) [taken, free] = [free, 2 * free + 1];
+    while (free - taken > 1) {
+      const middle = (taken + free) >>> 1;
+      if (isTaken(middle)) taken = middle;
+      else free = middle;
+    }
+    return this.put(key, { time, second: free, value, timestamp: time });
   }
 
   restore(key: Uint8Array, value: Uint8Array | null, timestamp: number): void {
-    const { name, valueSerde, secondBytes } = this.#options;
+    const { secondBytes } = this.#options;
     const keyBytes = key.length - 8 - secondBytes;
     if (keyBytes < 0) throw new UsageError(`a key of ${key.length} bytes has no window`);
     const view = new DataView(key.buffer, key.byteOffset + keyBytes);
     const time = Number(view.getBigInt64(0));
     // Any later time would make all others too old.
-    if (time < 0 || time > Number.MAX_SAFE_INTEGER) throw new UsageError(`the time of a key is ${time}`);
+    if (time < 0 || time > Number.MAX_SAFE_INTEGER) {
+      throw new UsageError(`invalid timestamp ${time} in a window key`);
+    }
     const second = secondBytes === 4 ? view.getInt32(8) : Number(view.getBigInt64(8));
     this.#advance(time);
     if (time < this.#firstHeld) return;
-    const cell = restoredCell(value, valueSerde, { store: name, timestamp });
-    this.#set(idOfBytes(key.subarray(0, keyBytes)), time, second, cell);
-  }
-
-  close(): void {
-    this.#parts.memory.take(-this.#usedBytes, this.#options.name);
-    this.#usedBytes = 0;
-    this.#rows.clear();
+    const id = this.#idOf(idOfBytes(key.subarray(0, keyBytes)), time, second);
+    const held = this.#values.restored(value);
+    this.#index(id, time, held);
+    this.#rows.set(id, held, timestamp);
   }
 
   get #earliest(): number {
     const { retentionMs } = this.#options;
-    return retentionMs === null ? 0 : this.observedMs - retentionMs + 1;
+    return retentionMs === null ? 0 : this.#totals.observedMs - retentionMs + 1;
   }
 
   /**
@@ -163,82 +172,84 @@ export class TimeStore<K, V> implements Store {
     const { retentionMs, secondBytes } = this.#options;
     if (retentionMs === null || secondBytes === 4) return this.#earliest;
     const atOnceMs = Math.max(Math.floor(retentionMs / 2), 60_000);
-    return Math.floor((this.observedMs - retentionMs) / atOnceMs) * atOnceMs;
+    return Math.floor((this.#totals.observedMs - retentionMs) / atOnceMs) * atOnceMs;
   }
 
-  #read(row: HeldRow): TimeRow<V> {
-    const { value, timestamp } = valueIn<V>(row, this.#options.valueSerde, this.#options.name);
-    return { time: row.time, second: row.second, value, timestamp };
+  /** The last id that was made: an aggregate looks up a row and writes it next. */
+  #last = { keyId: "", time: -1, second: -1, id: "" };
+
+  #idOf(keyId: string, time: number, second: number): string {
+    const last = this.#last;
+    if (last.time === time && last.second === second && last.keyId === keyId) return last.id;
+    this.#last = { keyId, time, second, id: prefixOf(keyId) + idOfNumber(time) + idOfNumber(second) };
+    return this.#last.id;
   }
 
-  #changelogKey(id: string, time: number, second: number): Uint8Array {
+  *#places(from: number, to: number): Generator<[keyId: string, time: number, second: number]> {
+    const totals = this.#totals;
+    if (to < totals.firstMs || to < from) return;
+    const isFromFirst = from <= totals.firstMs;
+    const first = idOfNumber(Math.max(from, totals.firstMs));
+    let isEmpty = true;
+    for (const [id] of this.#times.range(first, idOfNumber(to) + AFTER_NUMBERS)) {
+      isEmpty = false;
+      yield [id.slice(TIMES_LENGTH), numberIn(id, 0), numberIn(id, NUMBER_LENGTH)];
+    }
+    if (isEmpty && isFromFirst) this.#findFirst();
+  }
+
+  /** Most records find nothing to close or to remove: with this they need no scan. */
+  #findFirst(): void {
+    const [first] = this.#times.range(idOfNumber(this.#totals.firstMs), null);
+    this.#totals.firstMs = first === undefined ? Number.MAX_SAFE_INTEGER : numberIn(first[0], 0);
+  }
+
+  #read({ held, timestamp }: Cell, time: number, second: number): TimeRow<V> {
+    return { time, second, value: this.#values.valueOf(held), timestamp };
+  }
+
+  #changelogKey(id: string): Uint8Array {
     const { secondBytes } = this.#options;
-    const key = bytesOfId(id, 8 + secondBytes);
-    const view = new DataView(key.buffer, key.byteOffset + id.length);
-    view.setBigInt64(0, BigInt(time));
+    const at = id.length - TIMES_LENGTH;
+    const key = bytesOfId(id.slice(PREFIX_LENGTH, at), 8 + secondBytes);
+    const view = new DataView(key.buffer, key.byteOffset + at - PREFIX_LENGTH);
+    const second = numberIn(id, at + NUMBER_LENGTH);
+    view.setBigInt64(0, BigInt(numberIn(id, at)));
     if (secondBytes === 4) view.setInt32(8, second);
     else view.setBigInt64(8, BigInt(second));
     return key;
   }
 
-  #set(id: string, time: number, second: number, cell: Cell | null): void {
-    let rows = this.#rows.get(id);
-    if (rows === undefined) {
-      if (cell === null) return;
-      this.#rows.set(id, rows = []);
-    }
-    const place = placeOf(rows, time, second);
-    const former = rows[place]?.time === time && rows[place].second === second ? rows[place] : null;
-    if (former !== null) this.#rowBytes -= cellBytes(former) + id.length;
-    if (cell !== null) {
-      this.#rowBytes += cellBytes(cell) + id.length;
-      const row = { time, second, value: cell.value, timestamp: cell.timestamp };
-      if (former !== null) rows[place] = row;
-      else {
-        rows.splice(place, 0, row);
-        this.#count++;
-        this.#times.add(time, id);
-      }
-    } else if (former !== null) {
-      rows.splice(place, 1);
-      this.#count--;
-      if (rows[place - 1]?.time !== time && rows[place]?.time !== time) this.#times.remove(time, id);
-      if (rows.length === 0) this.#rows.delete(id);
-    }
-    this.#countBytes();
+  /** Updates the index and the totals for a row that is about to change. */
+  #index(id: string, time: number, held: Held | null): void {
+    const totals = this.#totals;
+    const former = this.#rows.get(id)?.held ?? null;
+    const sizeOf = (one: Held | null) =>
+      one === null ? 0 : ROW_BYTES + id.length + (typeof one === "number" ? String(one) : one).length;
+    totals.bytes = Math.max(0, totals.bytes + sizeOf(held) - sizeOf(former));
+    if ((former === null) === (held === null)) return;
+    totals.count += held === null ? -1 : 1;
+    if (totals.count === 0) totals.bytes = 0;
+    if (held !== null) totals.firstMs = Math.min(totals.firstMs, time);
+    const at = id.length - TIMES_LENGTH;
+    this.#times.set(id.slice(at) + id.slice(PREFIX_LENGTH, at), held === null ? null : "", 0);
   }
 
-  #countBytes(): void {
-    const usedBytes = this.#rowBytes + this.#rows.size * KEY_BYTES + this.#times.size * TIME_BYTES;
-    this.#parts.memory.take(usedBytes - this.#usedBytes, this.#options.name);
-    this.#usedBytes = usedBytes;
-  }
-
-  /** Removes rows that are too old, many at once; readers skip them until then. */
+  /** Removes the rows that are too old. */
   #advance(time: number): void {
-    if (time <= this.observedMs) return;
-    this.observedMs = time;
-    const earliest = this.#firstHeld;
-    if ((earliest - this.#removedBefore) * 16 < (this.#options.retentionMs ?? Infinity)) return;
-    this.#removedBefore = earliest;
-    for (const [, ids] of this.#times.takeBefore(earliest)) {
-      for (const id of ids) {
-        const rows = this.#rows.get(id);
-        if (rows === undefined) continue;
-        const gone = rows.splice(0, placeOf(rows, earliest, 0));
-        this.#count -= gone.length;
-        for (const row of gone) this.#rowBytes -= cellBytes(row) + id.length;
-        if (rows.length === 0) this.#rows.delete(id);
-      }
+    const totals = this.#totals;
+    if (time <= totals.observedMs) return;
+    totals.observedMs = Math.max(totals.observedMs, Math.min(time, this.#parts.timeLimitMs()));
+    if (this.#firstHeld <= totals.firstMs) return;
+    for (const [keyId, time, second] of this.#places(0, this.#firstHeld - 1)) {
+      const id = this.#idOf(keyId, time, second);
+      this.#index(id, time, null);
+      this.#rows.set(id, null, 0);
     }
-    this.#countBytes();
   }
 }
 
 export function timeStore<K, V>(options: TimeStoreOptions): StoreSpec<TimeStore<K, V>> {
-  return {
-    name: options.name,
-    retentionMs: options.retentionMs,
-    open: (parts) => new TimeStore<K, V>(options, parts),
-  };
+  const { name, layout, retentionMs } = options;
+  return { name, layout, retentionMs, isTimed: true, open: (parts) => new TimeStore<K, V>(options, parts) };
 }

@@ -1,13 +1,14 @@
 /**
- * A table in memory that knows what its rows were before (KIP-889). A change may come late: it takes its place among
- * the others by its time, unless that is longer ago than the history reaches.
+ * A table that knows what its rows were before (KIP-889). A change may come late: it takes its place among the others
+ * by its time, unless that is longer ago than the history reaches.
  */
 
-import { type Cell, cellBytes, cellOf, restoredCell, type Timed, valueIn } from "./cell.ts";
+import { bytesOfHeld, type Held, type Timed, ValueCodec } from "./cell.ts";
 import { bytesOfId, KeyCodec } from "./key_codec.ts";
 import type { KeyValueOptions } from "./key_value_store.ts";
+import { AFTER_NUMBERS, idOfNumber, NUMBER_LENGTH, numberIn, prefixOf } from "./ordered_ids.ts";
+import type { Rows } from "./rows.ts";
 import type { Store, StoreParts, StoreSpec } from "./store.ts";
-import { TimeIndex } from "./time_index.ts";
 
 export interface VersionedOptions extends Omit<KeyValueOptions, "source"> {
   /** How far back the history reaches from the latest time of all rows. */
@@ -19,141 +20,117 @@ export type Placed = "latest" | "late" | "expired";
 
 /** A value from its time on, until that of the next one; null while there was no row. */
 interface Version {
+  readonly id: string;
   readonly timestamp: number;
-  readonly cell: Cell | null;
+  readonly held: Held | null;
 }
 
-/** The memory that the list of a key's versions takes, and that a version without a value takes. */
-const KEY_BYTES = 200;
-const REMOVAL_BYTES = 60;
+/** The timestamp of the cell of a version without a value. The time of each version is in its id. */
+const REMOVAL = -1;
 
-const versionBytes = ({ cell }: Version) => cell === null ? REMOVAL_BYTES : REMOVAL_BYTES + cellBytes(cell);
-
-/** How many versions begin at a time or before it. */
-function countUntil(versions: readonly Version[], time: number): number {
-  let count = versions.length;
-  while (count > 0 && versions[count - 1]!.timestamp > time) count--;
-  return count;
-}
+/** The newest version of a key sorts first. */
+const ageOf = (timestamp: number) => idOfNumber(Number.MAX_SAFE_INTEGER - timestamp);
 
 export class VersionedStore<K, V> implements Store {
-  readonly #options: VersionedOptions;
-  readonly #keys: KeyCodec<K>;
+  readonly keys: KeyCodec<K>;
+  readonly #historyMs: number;
+  readonly #values: ValueCodec<V>;
   readonly #parts: StoreParts;
-  /** By key, the oldest first. */
-  readonly #rows = new Map<string, Version[]>();
-  /** When versions ended, so that they can be removed in time. */
-  readonly #ends = new TimeIndex();
-  #observedMs = -1;
-  #usedBytes = 0;
+  /** By key and age. */
+  readonly #versions: Rows;
+  /** An empty row for each version, by time and key: when it leaves the history, earlier ones can be removed. */
+  readonly #times: Rows;
+  readonly #totals: { observedMs: number };
 
-  constructor(options: VersionedOptions, parts: StoreParts) {
-    this.#options = options;
-    this.#keys = new KeyCodec(options.keySerde, options.name);
+  constructor({ name, keySerde, valueSerde, historyMs }: VersionedOptions, parts: StoreParts) {
+    this.keys = new KeyCodec(keySerde, name, parts.keyForm);
+    this.#historyMs = historyMs;
+    this.#values = new ValueCodec(valueSerde, name);
     this.#parts = parts;
+    this.#versions = parts.rows();
+    this.#times = parts.rows();
+    this.#totals = parts.totals({ observedMs: -1 });
   }
 
   /** The last value of a key, or the one that it had at a time; null, too, for times before the history. */
   get(key: K, asOfMs = Infinity): Timed<V> | null {
-    const versions = this.#rows.get(this.#keys.idOf(key));
-    if (versions === undefined) return null;
-    const count = countUntil(versions, asOfMs);
+    const keyId = this.keys.idOf(key);
+    let [version] = this.#until(keyId, Infinity);
     // The last value never gets too old.
-    if (count < versions.length && asOfMs < this.#earliestMs) return null;
-    const cell = versions[count - 1]?.cell ?? null;
-    return cell === null ? null : valueIn(cell, this.#options.valueSerde, this.#options.name);
+    if (version !== undefined && version.timestamp > asOfMs) {
+      if (asOfMs < Math.max(0, this.#earliestMs)) return null;
+      [version] = this.#until(keyId, asOfMs);
+    }
+    if (version === undefined || version.held === null) return null;
+    return { value: this.#values.valueOf(version.held), timestamp: version.timestamp };
   }
 
   /** Sets the value of a key from a time on; null removes the row. */
   put(key: K, value: V | null, timestamp: number): Placed {
-    const { name, valueSerde } = this.#options;
-    const id = this.#keys.idOf(key);
-    const bytes = value === null || value === undefined ? null : valueSerde.serialize(value, name);
-    const placed = this.#set(id, { timestamp, cell: bytes && cellOf(value, bytes, valueSerde, timestamp) });
-    if (placed !== "expired") this.#parts.changed(bytesOfId(id), bytes, timestamp);
+    const keyId = this.keys.idOf(key);
+    const held = this.#values.heldOf(value);
+    this.#parts.checkSize(keyId, held);
+    const [last] = this.#until(keyId, Infinity);
+    if (!this.#set(keyId, held, timestamp)) return "expired";
+    this.#log(keyId, { held, timestamp });
+    if (last === undefined || last.timestamp <= timestamp) return "latest";
     // Compaction keeps the last record of a key, which must have its last value.
-    if (placed === "late") this.#logLast(id);
-    return placed;
-  }
-
-  #logLast(id: string): void {
-    const { name, valueSerde } = this.#options;
-    const { cell, timestamp } = this.#rows.get(id)!.at(-1)!;
-    const bytes = cell === null ? null : valueSerde.serialize(valueIn(cell, valueSerde, name).value, name);
-    this.#parts.changed(bytesOfId(id), bytes, timestamp);
+    this.#log(keyId, last);
+    return "late";
   }
 
   restore(key: Uint8Array, value: Uint8Array | null, timestamp: number): void {
-    const { name, valueSerde } = this.#options;
-    this.#set(this.#keys.restoredId(key), {
-      timestamp,
-      cell: restoredCell(value, valueSerde, { store: name, timestamp }),
-    });
-  }
-
-  close(): void {
-    this.#take(-this.#usedBytes);
-    this.#rows.clear();
+    this.#set(this.keys.restoredId(key), this.#values.restored(value), timestamp);
   }
 
   get #earliestMs(): number {
-    return this.#observedMs - this.#options.historyMs;
+    return this.#totals.observedMs - this.#historyMs;
   }
 
-  #take(bytes: number): void {
-    this.#parts.memory.take(bytes, this.#options.name);
-    this.#usedBytes += bytes;
+  /** The changelog needs each version, so none waits for the commit. */
+  #log(keyId: string, { held, timestamp }: Omit<Version, "id">): void {
+    this.#parts.changed(bytesOfId(keyId), held === null ? null : bytesOfHeld(held), timestamp);
   }
 
-  #set(id: string, version: Version): Placed {
-    const { timestamp } = version;
-    if (timestamp < this.#earliestMs) return "expired";
-    let versions = this.#rows.get(id);
-    const at = countUntil(versions ?? [], timestamp);
-    const former = versions?.[at - 1];
-    const isReplaced = former?.timestamp === timestamp;
-    this.#take(
-      versionBytes(version) - (isReplaced ? versionBytes(former) : 0) +
-        (versions === undefined ? KEY_BYTES + id.length : 0),
-    );
-    if (versions === undefined) this.#rows.set(id, versions = []);
-    versions.splice(isReplaced ? at - 1 : at, isReplaced ? 1 : 0, version);
-    const next = versions[isReplaced ? at : at + 1];
-    // A version ends where the next one begins; one without a value is not needed when it is the first.
-    if (versions.length > 1 || version.cell === null) this.#ends.add(timestamp, id);
-    if (next !== undefined) this.#ends.add(next.timestamp, id);
-    this.#advance(timestamp);
-    return next === undefined ? "latest" : "late";
+  /** The versions of a key that begin at a time or before it, the newest first. */
+  *#until(keyId: string, time: number): Generator<Version> {
+    const prefix = prefixOf(keyId);
+    for (const [id, cell] of this.#versions.range(prefix + ageOf(time), prefix + AFTER_NUMBERS)) {
+      const timestamp = Number.MAX_SAFE_INTEGER - numberIn(id, prefix.length);
+      yield { id, timestamp, held: cell.timestamp === REMOVAL ? null : cell.held };
+    }
+  }
+
+  /** False when the version is too old. */
+  #set(keyId: string, held: Held | null, timestamp: number): boolean {
+    if (timestamp < this.#earliestMs) return false;
+    this.#versions.set(prefixOf(keyId) + ageOf(timestamp), held ?? "", held === null ? REMOVAL : 0);
+    this.#times.set(idOfNumber(timestamp) + keyId, "", 0);
+    this.#advance(Math.min(timestamp, this.#parts.timeLimitMs()));
+    return true;
   }
 
   /** Removes the versions that are too old to be read. */
   #advance(time: number): void {
-    if (time <= this.#observedMs) return;
-    this.#observedMs = time;
-    for (const [, ids] of this.#ends.takeBefore(this.#earliestMs + 1)) {
-      for (const id of ids) this.#shorten(id);
+    if (time <= this.#totals.observedMs) return;
+    this.#totals.observedMs = time;
+    for (const [id] of this.#times.range("", idOfNumber(this.#earliestMs + 1))) {
+      this.#times.set(id, null, 0);
+      let isValid = true;
+      for (const version of this.#until(id.slice(NUMBER_LENGTH), this.#earliestMs)) {
+        if (!isValid || version.held === null) this.#versions.set(version.id, null, 0);
+        isValid = false;
+      }
     }
-  }
-
-  #shorten(id: string): void {
-    const versions = this.#rows.get(id);
-    if (versions === undefined) return;
-    let count = Math.max(0, countUntil(versions, this.#earliestMs) - 1);
-    if (versions[count]!.cell === null && versions[count]!.timestamp <= this.#earliestMs) count++;
-    const gone = versions.splice(0, count);
-    let bytes = gone.reduce((sum, version) => sum + versionBytes(version), 0);
-    if (versions.length === 0) {
-      this.#rows.delete(id);
-      bytes += KEY_BYTES + id.length;
-    }
-    this.#take(-bytes);
   }
 }
 
 export function versionedStore<K, V>(options: VersionedOptions): StoreSpec<VersionedStore<K, V>> {
   return {
     name: options.name,
+    layout: "rows by key",
     retentionMs: null,
+    isTimed: true,
     historyMs: options.historyMs,
     open: (parts) => new VersionedStore<K, V>(options, parts),
   };

@@ -6,6 +6,7 @@ import { LocalRun } from "../../../src/stream/local_run.ts";
 import { declared } from "../../../src/stream/program.ts";
 import type { SinkRecord } from "../../../src/stream/records.ts";
 import { topologyOf } from "../../../src/stream/subtopologies.ts";
+import { DiskRun } from "./disk_run.ts";
 import { goldenCases } from "./golden_cases.ts";
 import { MovingRun } from "./moving_run.ts";
 
@@ -29,7 +30,12 @@ const hasTimers = (name: string) => name === "process-stream-time" || name === "
 
 const all = Object.entries(goldenCases).flatMap(([name, declare]) => [
   { name, declare, how: "", Run: LocalRun },
-  ...(hasTimers(name) ? [] : [{ name, declare, how: " although its tasks always move", Run: MovingRun }]),
+  ...(hasTimers(name) ? [] : [{ name, declare, how: " although its tasks always move", Run: MovingRun }, {
+    name,
+    declare,
+    how: " with its stores on disk",
+    Run: DiskRun,
+  }]),
 ]);
 
 for (const { name, declare, how, Run } of all) {
@@ -44,7 +50,7 @@ for (const { name, declare, how, Run } of all) {
         throw error;
       },
     });
-    // Our tables have no changelog but their topic; internal topics have other forms, and the time of a tombstone in a
+    // Internal topics have other forms, and the time of a tombstone in a
     // changelog means nothing. Kafka Streams' changelogs of histories lose the last value of a key when they are compacted
     // after a late change, and ours do not.
     const hasStore = topology.subtopologies.some(({ stores }) =>
@@ -66,7 +72,7 @@ for (const { name, declare, how, Run } of all) {
         topic.startsWith("app-") && value === null ? 0 : timestamp,
       ];
       const ofTopic = (lines: Line[]) =>
-        lines.filter(isCompared).map(withoutTime).sort(([one], [other]) =>
+        lastChanges(lines.filter(isCompared)).map(withoutTime).sort(([one], [other]) =>
           one < other ? -1 : one > other ? 1 : 0
         );
       assert.deepEqual(
@@ -76,6 +82,12 @@ for (const { name, declare, how, Run } of all) {
       );
     }
   });
+}
+
+/** Kafka Streams was recorded without its cache. A changelog needs the last change of each key before a commit. */
+function lastChanges(lines: readonly Line[]): Line[] {
+  const changes = new Map(lines.filter(([topic]) => topic.startsWith("app-")).map((line) => [line[1], line]));
+  return [...lines.filter(([topic]) => !topic.startsWith("app-")), ...changes.values()];
 }
 
 function decodeUtf8File(path: string): [[string | null, string | null, string | null, number], ...Line[]][] {

@@ -4,6 +4,7 @@ import { GlobalTables } from "../../../src/stream/global_tables.ts";
 import type { LocalRunOptions } from "../../../src/stream/local_run.ts";
 import { copyOfRecord, type SourceRecord } from "../../../src/stream/records.ts";
 import { Task } from "../../../src/stream/task.ts";
+import type { TaskState } from "../../../src/stream/task_state.ts";
 import type { Subtopology, Topology } from "../../../src/stream/topology.ts";
 
 interface Running {
@@ -41,6 +42,14 @@ export class MovingRun {
     await this.#settle();
   }
 
+  /** Called before a task is closed. */
+  protected leave(_: Subtopology): void {}
+
+  /** The stores that a task begins with; null restores them from the changelogs. */
+  protected stateOf(_: Subtopology): TaskState | null {
+    return null;
+  }
+
   #append(topic: string, record: Omit<SourceRecord, "offset">): void {
     const log = this.#topics.get(topic) ?? [];
     this.#topics.set(topic, log);
@@ -67,6 +76,7 @@ export class MovingRun {
     for (const { task } of this.#tasks) await task.flush();
     this.#tasks = this.#tasks.map(({ subtopology, task }) => {
       const { marks } = task;
+      this.leave(subtopology);
       task.close();
       return this.#begin(subtopology, marks);
     });
@@ -82,6 +92,7 @@ export class MovingRun {
       failed: this.#options.failed,
     };
     const globals = this.#globals;
+    const state = this.stateOf(subtopology);
     const task = new Task(this.#topology, {
       subtopology,
       host,
@@ -89,8 +100,9 @@ export class MovingRun {
       wallMs: this.wallMs,
       globals,
       marks,
+      ...state && { state },
     });
-    for (const { name, changelog } of subtopology.stores) {
+    for (const { name, changelog } of state === null ? subtopology.stores : []) {
       for (const record of this.#topics.get(changelog.topic) ?? []) task.restore(name, record);
     }
     return { subtopology, task };

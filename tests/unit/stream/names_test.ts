@@ -63,7 +63,7 @@ Deno.test("the changelog of a table has the same name whether others are looked 
   };
   const own = ["app-orders-process-seen-changelog", "app-orders-toTable-changelog"];
   assert.deepEqual(await internalTopics(declare(false)), own);
-  assert.deepEqual(await internalTopics(declare(true)), [...own, "orders"]);
+  assert.deepEqual(await internalTopics(declare(true)), [...own, "app-orders-table-changelog"].sort());
 });
 
 Deno.test("two stores or repartition topics with one name are refused, which would mix what they hold", async () => {

@@ -210,3 +210,23 @@ Deno.test("JSON stands for values with schemas where a test has no registry", as
   await app.send("orders", { value: { customer: "ann", total: 7 } });
   assert.deepEqual(app.read("totals").map(({ value }) => value), [{ total: 7 }]);
 });
+
+Deno.test("64-bit integers of Protobuf are added as numbers, and are bigints where no number is exact", async () => {
+  const total = 'syntax = "proto3"; message Total { int64 total = 1; }';
+  const declare = () =>
+    stream<{ total: number | bigint }>("in", { value: "schema" }).groupByKey()
+      .reduce((sum, { total }) => ({
+        total: typeof total === "bigint" ? total + 1n : Number(sum.total) + total,
+      }))
+      .to("out", { value: "schema" });
+  const registry = await registryWith({ "in-value": ["PROTOBUF", total], "out-value": ["PROTOBUF", total] });
+  const run = await runWith(registry, declare);
+  const app = await testStream(declare);
+  for (const total of [250, 30, 2n ** 60n]) {
+    await run.give("in", "a", encoded(registry, "in-value", { total: String(total) }));
+    await app.send("in", { key: "a", value: { total } });
+  }
+  const totals = [250, 280, 2n ** 60n + 1n];
+  assert.deepEqual(run.read("out"), totals.map((total) => ["a", `out-value {"total":"${total}"}`]));
+  assert.deepEqual(app.read("out").map(({ value }) => value), totals.map((total) => ({ total })));
+});

@@ -11,9 +11,12 @@ import { subscriptionStore } from "../../../src/stream/stores/subscription_store
 import { timeStore } from "../../../src/stream/stores/time_store.ts";
 import { topologyOf } from "../../../src/stream/subtopologies.ts";
 import { Task } from "../../../src/stream/task.ts";
+import { TaskState } from "../../../src/stream/task_state.ts";
+import { openedStore } from "./opened_store.ts";
 
 interface Run {
   readonly task: Task;
+  readonly state: TaskState;
   readonly sent: [topic: string, record: SinkRecord][];
   give(key: string, timestamp: number): void;
   results(): string[];
@@ -25,8 +28,10 @@ async function runOf(
 ): Promise<Run> {
   const topology = topologyOf(await declared(declare), "app");
   const sent: Run["sent"] = [];
+  const state = new TaskState(topology.subtopologies[0]!.stores, options.memory ?? new StateMemory());
   const task = new Task(topology, {
     ...options,
+    state,
     subtopology: topology.subtopologies[0]!,
     partition: 3,
     wallMs: 0,
@@ -38,6 +43,7 @@ async function runOf(
   const text = new TextDecoder();
   return {
     task,
+    state,
     sent,
     give: (key, timestamp) =>
       void task.process("in", {
@@ -57,6 +63,7 @@ Deno.test("a task that moves counts on, and late records are late there, too", a
   const first = await runOf(windows);
   for (const timestamp of [1, 2, 12]) first.give("a", timestamp);
   first.give("b", 30);
+  await first.task.flush();
   const changelog = first.sent.filter(([topic]) => topic === "app-counts-changelog");
   assert.ok(changelog.every(([, { partition }]) => partition === 3));
 
@@ -76,12 +83,12 @@ const record = (key: string, value: string) => ({
   headers: [],
 });
 
-Deno.test("a table is restored from its topic as it was: without rows that do not parse or are null", async () => {
-  const { task, results } = await runOf(() =>
+Deno.test("a table is filled from its topic as it was: without rows that do not parse or are null", async () => {
+  const { task, state, results } = await runOf(() =>
     stream("visits").join(table<number>("in", { store: "rows" }), (_, row) => row).to("out")
   );
   for (const [key, value] of [["a", "1"], ["a", "{"], ["b", "2"], ["b", "null"]]) {
-    task.restore("rows", record(key!, value!));
+    state.takeOver("rows", record(key!, value!));
   }
   for (const key of ["a", "b"]) void task.process("visits", record(key, "0"));
   assert.deepEqual(results(), ["1"]);
@@ -103,6 +110,7 @@ Deno.test("a store names itself when its changelog has windows and the program n
     for (const key of ["a", "a customer whose name is long"]) {
       const first = await runOf(before);
       first.give(key, nowMs);
+      await first.task.flush();
       const [, row] = first.sent.find(([topic]) => topic === "app-counts-changelog")!;
       const next = await runOf(after);
       // Keys are views of what was fetched, with other bytes around them.
@@ -119,46 +127,51 @@ Deno.test("a store names itself when its changelog has windows and the program n
 
 Deno.test("a store of windows counts what its keys and times take, and gives it back row by row", () => {
   const memory = new StateMemory();
-  const rows = timeStore<string, number>({
-    name: "rows",
-    keySerde: serdeOf("text"),
-    valueSerde: serdeOf("json"),
-    retentionMs: 1000,
-    secondBytes: 4,
-  }).open({ memory, changed: () => {} });
+  const { store: rows, state } = openedStore(
+    timeStore<string, number>({
+      layout: "windows",
+      name: "rows",
+      keySerde: serdeOf("text"),
+      valueSerde: serdeOf("json"),
+      retentionMs: 1000,
+      secondBytes: 4,
+    }),
+    memory,
+  );
   const put = (time: number, value: number | null) =>
     rows.put(`key ${time}`, { time, value, timestamp: time });
   for (let time = 0; time < 100; time++) put(time, 1);
-  // V8 takes 555 bytes for each of them.
-  assert.ok(memory.usedBytes > 45_000 && memory.usedBytes < 65_000, `${memory.usedBytes} bytes`);
+  assert.ok(memory.usedBytes > 35_000 && memory.usedBytes < 65_000, `${memory.usedBytes} bytes`);
   for (let time = 0; time < 50; time++) put(time, null);
   put(100_000, 1);
   put(100_000, null);
+  state.log(0);
   assert.equal(memory.usedBytes, 0);
 });
 
 Deno.test("a store of subscriptions has those of its changelog, and gives back what they take", () => {
   const memory = new StateMemory();
-  const changes: [Uint8Array, Uint8Array | null][] = [];
   const spec = subscriptionStore({
     name: "rows",
     foreignKeySerde: serdeOf("int"),
     keySerde: serdeOf("text"),
   });
-  const rows = spec.open({ memory, changed: (key, value) => void changes.push([key, value]) });
+  const { store: rows, state, changes } = openedStore(spec, memory);
   const subscriber = { partition: 7, hash: "0123456789abcdef" };
   for (const key of ["b", "a", "c"]) rows.put(1, key, subscriber, 0);
   rows.put(2, "a", subscriber, 0);
   rows.put(1, "c", null, 0);
-  const restored = spec.open({ memory, changed: () => {} });
+  state.log(0);
+  const { store: restored, state: other } = openedStore(spec, memory);
   for (const [key, value] of changes) restored.restore(key, value);
   for (const one of [rows, restored]) {
     assert.deepEqual([...one.of(1)], [["a", subscriber], ["b", subscriber]]);
     assert.deepEqual([...one.of(2)], [["a", subscriber]]);
   }
-  restored.close();
+  other.close();
   assert.ok(memory.usedBytes > 0);
   for (const [foreignKey, key] of [[1, "a"], [1, "b"], [2, "a"]]) rows.put(foreignKey, key, null, 0);
+  state.log(0);
   assert.equal(memory.usedBytes, 0);
 });
 

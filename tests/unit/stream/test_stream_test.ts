@@ -29,7 +29,7 @@ Deno.test("a test hears what a program throws, and that it does not know a topic
 });
 
 Deno.test("a stream outside of a program is refused with what runs one", () => {
-  assert.throws(() => stream("in"), /sluice stream, or in testStream/);
+  assert.throws(() => stream("in"), /"sluice stream run", or declare it in start/);
 });
 
 Deno.test("timers of the wall clock wait for the clock of the test", async () => {

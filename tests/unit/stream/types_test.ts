@@ -9,6 +9,7 @@ import {
   testStream,
   tumbling,
   type Windowed,
+  windowStore,
 } from "../../../src/stream/index.ts";
 
 interface Order {
@@ -67,6 +68,14 @@ Deno.test("the types of keys and values follow from what a program does", async 
       typeOf(seen)<number | null>();
       context.forward({ key: record.key, value: record.value });
     }, { stores: { seen: store<number>() } });
+
+    typeOf(orders.process(({ stores }) =>
+      function* ({ key, value }) {
+        yield { key: stores.seen.get(key, 0) ?? 0, value: value.customer };
+      }, { stores: { seen: windowStore<number>({ retention: "1h" }) } }))<KStream<number, string>>();
+    typeOf(orders.process(() => () => {}))<KStream<string, Order>>();
+    typeOf(byCustomer.count().toStream())<KStream<string, number | null>>();
+    byCustomer.count().toStream().to("out", { value: "long" });
 
     // @ts-expect-error -- An order has no such field.
     orders.filter((order) => order.price > 100);

@@ -4,7 +4,8 @@ import assert from "node:assert/strict";
 import fc from "fast-check";
 import { jsonSerde, textSerde } from "../../../src/stream/serde.ts";
 import { StateMemory } from "../../../src/stream/stores/memory.ts";
-import { type VersionedStore, versionedStore } from "../../../src/stream/stores/versioned_store.ts";
+import { versionedStore } from "../../../src/stream/stores/versioned_store.ts";
+import { openedStore } from "./opened_store.ts";
 
 const HISTORY_MS = 20;
 
@@ -14,18 +15,18 @@ interface Put {
   readonly timestamp: number;
 }
 
+const states: { close(): void }[] = [];
+
 function opened(memory: StateMemory) {
-  const changes: Parameters<VersionedStore<string, number>["restore"]>[] = [];
   const spec = versionedStore<string, number>({
     name: "prices",
     keySerde: textSerde,
     valueSerde: jsonSerde,
     historyMs: HISTORY_MS,
   });
-  return {
-    store: spec.open({ memory, changed: (...change) => void changes.push(change) }),
-    changes,
-  };
+  const made = openedStore(spec, memory);
+  states.push(made.state);
+  return made;
 }
 
 /** What a key was: the change with the largest time up to then, and of those the last. */
@@ -72,9 +73,7 @@ Deno.test("a store knows each value from its time until that of the next, and so
         for (const one of [store, restored]) assert.equal(one.get(key, asOfMs)?.value ?? null, value);
       }
     }
-    store.close();
-    restored.close();
-    compacted.close();
+    for (const state of states.splice(0)) state.close();
     assert.equal(memory.usedBytes, 0);
   }));
 });

@@ -8,13 +8,16 @@ import { stream } from "../../../../src/stream/index.ts";
 import { declared } from "../../../../src/stream/program.ts";
 import { Commits } from "../../../../src/stream/runtime/commits.ts";
 import { Input } from "../../../../src/stream/runtime/input.ts";
+import { LocalState } from "../../../../src/stream/runtime/local_state.ts";
 import { defaultStreamOptions } from "../../../../src/stream/runtime/options.ts";
 import { RunningTask } from "../../../../src/stream/runtime/running_task.ts";
+import { TableFill } from "../../../../src/stream/runtime/table_fill.ts";
 import { exactlyOnceWriter } from "../../../../src/stream/runtime/writer.ts";
 import { topologyOf } from "../../../../src/stream/subtopologies.ts";
 import { Task } from "../../../../src/stream/task.ts";
 import { FakeCluster } from "../../client/fake_cluster.ts";
 import { FakeTransactions } from "../../client/fake_transactions.ts";
+import { stateParts } from "./state_parts.ts";
 
 async function withCluster(
   run: (cluster: Cluster, transactions: FakeTransactions) => Promise<void>,
@@ -35,7 +38,11 @@ Deno.test("an instance that its group has removed commits nothing", async () => 
   await withCluster(async (cluster, transactions) => {
     // A member that hears of its removal has neither id nor generation, like producers from before KIP-447.
     const removed = { memberId: "", generationId: -1 };
-    const writer = await exactlyOnceWriter(cluster, removed, { groupId: "app", transactionalId: "app-1" });
+    const writer = await exactlyOnceWriter(cluster, removed, {
+      groupId: "app",
+      transactionalId: "app-1",
+      timeoutMs: 60_000,
+    });
     await writer.send("out", { key: null, value: new Uint8Array(1) });
     await assert.rejects(writer.commit([{ topic: "in", partition: 0, offset: 7 }]), {
       code: ErrorCode.UNKNOWN_MEMBER_ID,
@@ -51,9 +58,11 @@ Deno.test("what only timers have sent is committed with offsets, so that the gro
     const { clock } = cluster.options;
     const subtopology = topology.subtopologies[0]!;
     const host = { send: () => {}, failed: () => {} };
+    const local = new LocalState(stateParts(cluster, topology), subtopology, 3);
     const running = new RunningTask({
       task: new Task(topology, { subtopology, partition: 3, host, wallMs: 0 }),
-      subtopology,
+      local,
+      fill: new TableFill(cluster, local.state, { stores: [], inputs: [] }),
       inputs: [new Input({ topic: "in", partition: 3 }, 5, 5)],
       clock,
       busy: () => null,
@@ -64,7 +73,10 @@ Deno.test("what only timers have sent is committed with offsets, so that the gro
       clusters: { reads: cluster, writes: cluster },
       options: { ...defaultStreamOptions, topology },
       outbox,
-      writer: { commit: (offsets: readonly OffsetToCommit[]) => Promise.resolve(void commits.push(offsets)) },
+      writer: {
+        endOf: () => -1,
+        commit: (offsets: readonly OffsetToCommit[]) => Promise.resolve(void commits.push(offsets)),
+      },
       tasks: { ready: () => [running] },
     };
     const subject = new Commits(parts);

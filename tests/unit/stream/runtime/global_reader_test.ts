@@ -96,7 +96,7 @@ Deno.test("a global table has the rows of partitions that are added while it is 
     const followed = reader.follow();
     const { partitions } = fake.topics.get("names")!;
     partitions.push({ ...partitions[0]!, batches: [row("ann", "Ann")] });
-    await until(() => tables.table("names-global").size === 1, "the row");
+    await until(() => tables.table("names-global").get("ann") !== null, "the row");
     assert.equal(tables.table("names-global").get("ann")!.value, "Ann");
     reader.close();
     await followed;

@@ -18,15 +18,15 @@ import { becomes } from "../../../harness/eventually.ts";
 import { endOffsetOf, FakeCluster } from "../../client/fake_cluster.ts";
 
 const READ_COMMITTED = 1;
+const CHANGELOG = "app-prices-table-changelog";
 
 /**
- * Restores the table "prices", whose topic has three records, and resolves with the keys that it gets. The task is gone
+ * Restores the table "prices", whose changelog has three records, and resolves with the keys that it gets. The task is gone
  * after so many `fetches`, and begins with a copy of the first `copied` records. The transaction with the records from
  * `openFrom` on ends just after the restore has begun.
  */
 async function restored(
   options: {
-    readonly position: number;
     readonly fetches?: number;
     readonly copied?: number;
     readonly openFrom?: number;
@@ -39,7 +39,7 @@ async function restored(
     "app",
   );
   const fake = new FakeCluster();
-  const partition = fake.createTopic("prices").partitions[0]!;
+  const partition = fake.createTopic(CHANGELOG).partitions[0]!;
   for (const key of ["a", "b", "c"]) {
     const builder = new BatchBuilder({ baseOffset: endOffsetOf(partition) });
     builder.append({ timestamp: 1000, key: encodeUtf8(key), value: encodeUtf8("1") });
@@ -57,14 +57,14 @@ async function restored(
   }));
   const cluster = fake.client();
   const keys: string[] = [];
-  const task = {
+  const state = {
     restore: (_: string, { key }: { readonly key: Uint8Array | null }) => void keys.push(textOf(key!)!),
   };
+  const positions = new Map(options.copied === undefined ? [] : [[CHANGELOG, options.copied]]);
+  const local = { state, positions, checkpoint: () => Promise.resolve() };
   let [isDone, error]: [boolean, unknown] = [false, null];
-  const restoring = restoreStores(cluster, task, topology.subtopologies[0]!.stores, {
+  const restoring = restoreStores(cluster, local, topology.subtopologies[0]!.stores, {
     partition: 0,
-    positions: new Map(options.copied === undefined ? [] : [["prices", options.copied]]),
-    positionOf: () => options.position,
     isWanted: () => (fake.asked.get(fetch.name) ?? 0) < (options.fetches ?? Infinity),
   });
   restoring.catch((reason) => error = reason).finally(() => isDone = true);
@@ -78,38 +78,30 @@ async function restored(
   }
 }
 
-Deno.test("a table is restored up to the position of its source", async () => {
-  assert.equal(await restored({ position: 2 }), "a,b");
-});
-
-Deno.test("a table whose topic was created again is restored although its position was further", async () => {
-  assert.equal(await restored({ position: 1000 }), "a,b,c");
-});
-
 Deno.test("a task that is no longer wanted takes no records that were on their way", async () => {
-  assert.equal(await restored({ position: 3, fetches: 1 }), "");
+  assert.equal(await restored({ fetches: 1 }), "");
 });
 
-Deno.test("a table is restored without the records that its task refuses for their time", async () => {
+Deno.test("a table is filled without the records that its task refuses for their time", async () => {
   const declare = () => table("prices", { store: "prices" }).toStream().to("out");
   const { stores } = topologyOf(await declared(declare), "app").subtopologies[0]!;
   const state = new TaskState(stores, new StateMemory());
   const record = { key: encodeUtf8("a"), value: encodeUtf8("1") };
-  state.restore("prices", { ...record, timestamp: -1 });
+  state.takeOver("prices", { ...record, timestamp: -1 });
   const rows = state.store("prices") as KeyValueStore<string, number>;
-  assert.equal(rows.size, 0);
-  state.restore("prices", { ...record, timestamp: 5 });
-  assert.equal(rows.size, 1);
+  assert.equal(rows.get("a"), null);
+  state.takeOver("prices", { ...record, timestamp: 5 });
+  assert.equal(rows.get("a")?.value, 1);
 });
 
 Deno.test("a restore waits for the records of a transaction that is about to end", async () => {
-  assert.equal(await restored({ position: 3, openFrom: 1 }), "a,b,c");
+  assert.equal(await restored({ openFrom: 1 }), "a,b,c");
 });
 
 Deno.test("a task goes on where its copy ends", async () => {
-  assert.equal(await restored({ position: 3, copied: 1 }), "b,c");
+  assert.equal(await restored({ copied: 1 }), "b,c");
 });
 
 Deno.test("a copy of records that the topic no longer has is no beginning", async () => {
-  await assert.rejects(restored({ position: 5, copied: 5 }), { code: ErrorCode.OFFSET_OUT_OF_RANGE });
+  await assert.rejects(restored({ copied: 5 }), { code: ErrorCode.OFFSET_OUT_OF_RANGE });
 });

@@ -10,6 +10,7 @@ import { StateMemory, StateMemoryError } from "../../../../src/stream/stores/mem
 import { topologyOf } from "../../../../src/stream/subtopologies.ts";
 import { until } from "../../../harness/eventually.ts";
 import { endOffsetOf, FakeCluster, type FakePartition } from "../../client/fake_cluster.ts";
+import { stateParts } from "./state_parts.ts";
 
 const LIMIT_BYTES = 10_000;
 
@@ -18,8 +19,6 @@ interface World {
   readonly memory: StateMemory;
   readonly partition: FakePartition;
   readonly partitions: readonly FakePartition[];
-  /** How far the task has committed. */
-  committed: number;
   /** How often the group was asked to rebalance. */
   asked: number;
 }
@@ -27,12 +26,10 @@ interface World {
 const pricing = () =>
   stream<number>("orders").join(table<number>("prices"), (count, price) => count * price).to("costs");
 
-/** Rows of this store are in a changelog of its own. */
 const counting = () => stream("orders").groupByKey().count().to("counts");
 
 /**
- * Follows the only changelog of a program, whose first partition has three rows. Of those of a source the task has
- * processed two.
+ * Follows the only changelog of a program, whose first partition has three rows.
  */
 async function following(
   run: (world: World) => Promise<void> | void,
@@ -52,16 +49,11 @@ async function following(
   const cluster = fake.client();
   const memory = new StateMemory(LIMIT_BYTES);
   const standbys: Standbys = new Standbys({
-    cluster: cluster.options,
-    topology,
-    memory,
-    committed: (places) =>
-      Promise.resolve(
-        places.map((place) => ({ ...place, offset: world.committed, leaderEpoch: -1, metadata: "" })),
-      ),
+    ...stateParts(cluster, topology, memory),
+    committed: () => Promise.resolve([]),
     onReady: () => world.asked++,
   });
-  const world: World = { standbys, memory, partition, partitions, committed: 2, asked: 0 };
+  const world: World = { standbys, memory, partition, partitions, asked: 0 };
   try {
     standbys.follow({ copies: leaders.map((_, index) => `0_${index}`), moving: [] });
     await until(() => standbys.lags()["0_0"] === 0 && memory.usedBytes > 0, "a copy");
@@ -74,10 +66,10 @@ async function following(
   assert.equal(memory.usedBytes, 0);
 }
 
-Deno.test("a copy of a table has the rows that its task has processed", async () => {
+Deno.test("a copy of a table has the rows of its changelog", async () => {
   await following(({ standbys }) => {
     const copy = standbys.take("0_0")!;
-    assert.deepEqual([...copy.positions], [["prices", 2]]);
+    assert.deepEqual([...copy.positions], [["app-prices-table-changelog", 3]]);
     assert.deepEqual(standbys.lags(), {});
     copy.state.close();
   });
@@ -95,9 +87,10 @@ Deno.test("a copy goes when a task needs its memory, and does not come back", as
 
 Deno.test("a copy begins again when records that it has not read are deleted", async () => {
   await following(async (world) => {
-    world.partition.logStartOffset = 3;
-    world.partition.batches.splice(0);
-    world.committed = 3;
+    const builder = new BatchBuilder({ baseOffset: 4 });
+    builder.append({ timestamp: 1000, key: encodeUtf8("d"), value: null });
+    world.partition.logStartOffset = 4;
+    world.partition.batches.splice(0, 3, builder.build());
     await until(() => world.memory.usedBytes === 0, "an empty copy");
     await until(() => world.standbys.lags()["0_0"] === 0, "a copy");
   });

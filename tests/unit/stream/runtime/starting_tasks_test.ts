@@ -10,6 +10,7 @@ import { GlobalTables } from "../../../../src/stream/global_tables.ts";
 import { stream } from "../../../../src/stream/index.ts";
 import { declared } from "../../../../src/stream/program.ts";
 import { Input } from "../../../../src/stream/runtime/input.ts";
+import { LateRecords } from "../../../../src/stream/runtime/late_records.ts";
 import { defaultStreamOptions } from "../../../../src/stream/runtime/options.ts";
 import { Outbox } from "../../../../src/stream/runtime/outbox.ts";
 import { Tasks } from "../../../../src/stream/runtime/tasks.ts";
@@ -18,6 +19,7 @@ import { StateMemory } from "../../../../src/stream/stores/memory.ts";
 import { topologyOf } from "../../../../src/stream/subtopologies.ts";
 import { until } from "../../../harness/eventually.ts";
 import { FakeCluster } from "../../client/fake_cluster.ts";
+import { stateParts } from "./state_parts.ts";
 
 interface World {
   readonly tasks: Tasks;
@@ -47,7 +49,9 @@ async function withTasks(
     outbox: new Outbox(cluster, atLeastOnceWriter(cluster, consumer)),
     consumer,
     globals: new GlobalTables(topology, memory),
-    memory,
+    state: stateParts(cluster, topology, memory),
+    late: new LateRecords(cluster.options, null),
+    stepTimeoutMs: Infinity,
     standbys: null,
     onError: (error) => errors.push(error),
   });
@@ -84,7 +88,7 @@ Deno.test("a store that cannot be restored is no error once its task has moved a
     // The second and the third task have none.
     fake.createTopic("app-in-count-changelog");
     await tasks.add(new Map([["in", [1]]]));
-    await tasks.remove(new Map([["in", [1]]]));
+    await tasks.remove(new Map([["in", [1]]]), { isCommitted: true });
     await tasks.add(new Map([["in", [2]]]));
     await until(() => errors.length > 0, "an error");
     assert.match(String(errors[0]), /changelog-2: /);
@@ -95,8 +99,11 @@ Deno.test("a task that loses one of its topics does not leave the records of the
   await withTasks(() => stream("one").merge(stream("two")).to("out"), [], async ({ tasks, fake }) => {
     for (const topic of ["one", "two"]) fake.createTopic(topic);
     await tasks.add(new Map([["one", [0]], ["two", [0]]]));
-    await assert.rejects(tasks.remove(new Map([["one", [0]]])), /task 0_0: one of its topics is gone/);
-    await tasks.remove(new Map([["one", [0]], ["two", [0]]]));
+    await assert.rejects(
+      tasks.remove(new Map([["one", [0]]]), { isCommitted: true }),
+      /task 0_0: one of its topics is gone/,
+    );
+    await tasks.remove(new Map([["one", [0]], ["two", [0]]]), { isCommitted: true });
     assert.equal(tasks.of({ topic: "two", partition: 0 }), undefined);
   });
 });

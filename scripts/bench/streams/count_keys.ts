@@ -1,0 +1,3 @@
+import { stream } from "sluice/stream";
+
+stream("orders").groupByKey().count().to("sums");

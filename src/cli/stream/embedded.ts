@@ -1,0 +1,217 @@
+/** Runs a program for `start` of `sluice/stream`, in a process that is not ours: it handles no signal and never exits. */
+
+import { Cluster } from "../../client/cluster.ts";
+import { type PlacedRow, queryStore, type StoreQuery } from "../../client/stream_queries.ts";
+import { messageOf, UsageError } from "../../core/errors.ts";
+import type { Logger } from "../../core/logger.ts";
+import { currentPlatform, currentProcess } from "../../platform/adapters/current.ts";
+import { checked } from "../../stream/dsl/options.ts";
+import { type Duration, msOf } from "../../stream/dsl/windows.ts";
+import type { Program } from "../../stream/program.ts";
+import type { StreamInstance } from "../../stream/runtime/instance.ts";
+import type {
+  QueriedStore,
+  RunningStream,
+  StartOptions,
+  StreamEvents,
+  StreamState,
+  WindowRow,
+} from "../../stream/service.ts";
+import { topologyOf } from "../../stream/subtopologies.ts";
+import { storedText, valueOfStored } from "../../stream/values.ts";
+import { parseAddresses } from "../connect.ts";
+import { type CliContext, sayLine } from "../context.ts";
+import { parseUrl } from "../schema/registry_url.ts";
+import { checkedApplicationId, type InstanceOptions, withInstance, withStreamConfig } from "./instance.ts";
+
+const CONNECT_TIMEOUT_MS = 10_000;
+const QUERY_TIMEOUT_MS = 30_000;
+const DEFAULT_LIMIT = 1_000;
+/** How many connections for queries stay open. */
+const MAX_IDLE_CLIENTS = 8;
+
+function instanceOptionsOf(options: StartOptions): InstanceOptions {
+  const { bootstrap, guarantee, standbyReplicas, registry, configs = {} } = options;
+  if (guarantee !== undefined && guarantee !== "exactly-once" && guarantee !== "at-least-once") {
+    throw new UsageError(`start: unknown guarantee "${guarantee}"; expected exactly-once or at-least-once`);
+  }
+  if (standbyReplicas !== undefined && !(Number.isInteger(standbyReplicas) && standbyReplicas >= 0)) {
+    throw new UsageError(`start: standbyReplicas is ${standbyReplicas}; expected a whole number from 0 on`);
+  }
+  const ms = (name: keyof StartOptions) =>
+    options[name] === undefined ? undefined : msOf(options[name] as Duration, name);
+  return {
+    bootstrap: bootstrap === undefined ? undefined : parseAddresses(String(bootstrap)),
+    timeout: CONNECT_TIMEOUT_MS,
+    set: Object.entries(configs).map(([name, value]) => [name, String(value)]),
+    ...{ clientConfig: undefined, ca: undefined, cert: undefined, user: undefined, passwordFile: undefined },
+    guarantee,
+    standbyReplicas,
+    registry: registry === undefined ? undefined : parseUrl(registry),
+    deadLetterTopic: options.deadLetterTopic,
+    lateTopic: options.lateTopic,
+    stateDir: options.stateDir,
+    acceptStateChanges: options.acceptStateChanges === true,
+    idleTimeout: ms("idleTimeout"),
+    commitInterval: ms("commitInterval"),
+    sessionTimeout: ms("sessionTimeout"),
+  };
+}
+
+export async function startProgram(program: Program, options: StartOptions): Promise<RunningStream> {
+  const applicationId = checkedApplicationId(options.applicationId, "the option applicationId");
+  if (program.nodes.length === 0) {
+    throw new UsageError(
+      "start: the program declares no stream; expected a function that calls stream() or table()",
+    );
+  }
+  const context = { platform: await currentPlatform(), process: await currentProcess(), command: "start" };
+  const embedded = new EmbeddedStream(applicationId, context);
+  await embedded.start(program, options);
+  return embedded;
+}
+
+class EmbeddedStream implements RunningStream {
+  state: StreamState = "starting";
+  tasks: readonly string[] = [];
+  readonly #applicationId: string;
+  readonly #context: CliContext;
+  readonly #listeners = new Map<keyof StreamEvents, Set<(value: never) => void>>();
+  readonly #joined = Promise.withResolvers<void>();
+  #running: { readonly instance: StreamInstance; readonly cluster: Cluster } | null = null;
+  #ended: Promise<void> = Promise.resolve();
+  /** Clients for queries: each query waits for its responses on a connection of its own. */
+  readonly #idle: Cluster[] = [];
+  readonly #busy = new Set<Cluster>();
+
+  constructor(applicationId: string, context: CliContext) {
+    this.#applicationId = applicationId;
+    this.#context = context;
+  }
+
+  get lateRecords(): number {
+    return this.#running?.instance.lateCount ?? 0;
+  }
+
+  async start(program: Program, given: StartOptions): Promise<void> {
+    const { options, config } = await withStreamConfig(instanceOptionsOf(given), this.#context);
+    const warn: Logger["warn"] = (message, fields = {}) =>
+      this.#emit("warning", [message, fields["reason"]].filter((part) => part !== undefined).join(": "));
+    const logger: Logger = { debug() {}, info() {}, warn, error: warn, with: () => logger };
+    const parts = {
+      topology: topologyOf(program, this.#applicationId),
+      options,
+      config,
+      logger,
+      ...given.instanceName === undefined ? {} : { instanceName: String(given.instanceName) },
+      onState: (state: StreamState) => this.#setState(state),
+      onTasks: (tasks: readonly string[]) => this.#emit("tasks", this.tasks = tasks),
+    };
+    this.#ended = withInstance(parts, this.#context, (instance, cluster) => {
+      this.#running = { instance, cluster };
+      return instance.run();
+    }).then(
+      () => this.#end(null),
+      (error) => this.#end(error instanceof Error ? error : new Error(messageOf(error))),
+    );
+    await this.#joined.promise;
+  }
+
+  on<Name extends keyof StreamEvents>(
+    event: Name,
+    listener: (value: StreamEvents[Name]) => void,
+  ): () => void {
+    if (!["state", "tasks", "warning", "error"].includes(event)) {
+      throw new UsageError(`on: unknown event "${event}"; expected state, tasks, warning or error`);
+    }
+    const listeners = this.#listeners.get(event) ?? new Set();
+    this.#listeners.set(event, listeners.add(listener));
+    return () => void listeners.delete(listener);
+  }
+
+  store<V, K>(store: string): QueriedStore<V, K> {
+    const textOf = (key: K | undefined) => key === undefined ? undefined : storedText(key);
+    const ask = async (query: Omit<StoreQuery, "store">) =>
+      (await this.#ask({ ...query, store, isTyped: true })).map(({ order: _, key, value, ...rest }) =>
+        ({ key: valueOfStored(key), value: valueOfStored(value), ...rest }) as WindowRow<V, K>
+      );
+    return {
+      async get(key, options = {}) {
+        const { asOfMs } = checked("get", options, ["asOfMs"]);
+        const [row] = await ask({ key: storedText(key), untilMs: asOfMs, limit: 1 });
+        if (row?.start !== undefined) {
+          throw new UsageError(`get: store "${store}" has windows; expected windows()`);
+        }
+        return row?.value ?? null;
+      },
+      async range(options = {}) {
+        const { from, to, limit = DEFAULT_LIMIT } = checked("range", options, ["from", "to", "limit"]);
+        return await ask({ from: textOf(from), to: textOf(to), limit });
+      },
+      async windows(options = {}) {
+        const { key, sinceMs = 0, untilMs, limit = DEFAULT_LIMIT } = checked("windows", options, [
+          "key",
+          "sinceMs",
+          "untilMs",
+          "limit",
+        ]);
+        return await ask({ key: textOf(key), sinceMs, untilMs, limit });
+      },
+      instanceOf: async (key) => (await ask({ key: storedText(key), limit: 1 }))[0]?.instance ?? null,
+    };
+  }
+
+  async stop(): Promise<void> {
+    await this.#running?.instance.stop();
+    await this.#ended;
+  }
+
+  get #isOver(): boolean {
+    return this.state === "stopped" || this.state === "failed";
+  }
+
+  async #ask(query: StoreQuery): Promise<PlacedRow[]> {
+    if (this.#isOver) {
+      throw new UsageError(`cannot query store "${query.store}": the instance has ${this.state}`);
+    }
+    const cluster = this.#idle.pop() ?? new Cluster(this.#running!.cluster.options);
+    this.#busy.add(cluster);
+    try {
+      return await queryStore(cluster, this.#applicationId, { ...query, timeoutMs: QUERY_TIMEOUT_MS });
+    } finally {
+      this.#busy.delete(cluster);
+      if (this.#isOver || this.#idle.length >= MAX_IDLE_CLIENTS) cluster.close();
+      else this.#idle.push(cluster);
+    }
+  }
+
+  #end(error: Error | null): void {
+    const hasStarted = this.state !== "starting";
+    for (const cluster of [...this.#idle, ...this.#busy]) cluster.close();
+    this.tasks = [];
+    if (error !== null) this.#joined.reject(error);
+    this.#setState(error === null ? "stopped" : "failed");
+    if (error !== null && hasStarted) this.#emit("error", error);
+  }
+
+  #setState(state: StreamState): void {
+    if (state === this.state || (state === "recovering" && this.state === "starting")) return;
+    this.#joined.resolve();
+    this.#emit("state", this.state = state);
+  }
+
+  /** An error of a listener is no error of the program. */
+  #emit<Name extends keyof StreamEvents>(event: Name, value: StreamEvents[Name]): void {
+    const say = (text: string) =>
+      void sayLine(this.#context, `${this.#applicationId}: ${text}`).catch(() => {});
+    const listeners = [...this.#listeners.get(event) ?? []];
+    if (listeners.length === 0 && (event === "warning" || event === "error")) say(messageOf(value));
+    for (const listener of listeners) {
+      try {
+        listener(value as never);
+      } catch (error) {
+        say(`a listener for "${event}" has failed: ${messageOf(error)}`);
+      }
+    }
+  }
+}

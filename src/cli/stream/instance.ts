@@ -1,0 +1,167 @@
+/** Runs an instance of a program with the user's flags and configs: for `sluice stream run`, and for `start`. */
+
+import { Cluster } from "../../client/cluster.ts";
+import { isStreamConfig, type StreamConfig, streamConfigOf } from "../../config/stream_config.ts";
+import { UsageError } from "../../core/errors.ts";
+import type { Logger } from "../../core/logger.ts";
+import { DiskError } from "../../platform/disk.ts";
+import { isProgramName } from "../../stream/deploy/programs.ts";
+import { StreamInstance } from "../../stream/runtime/instance.ts";
+import type { StreamOptions } from "../../stream/runtime/options.ts";
+import { StateDirectory } from "../../stream/runtime/state_directory.ts";
+import { checkedTopic } from "../../stream/steps/topics.ts";
+import { DEFAULT_LIMIT_BYTES } from "../../stream/stores/memory.ts";
+import { hasStores, type Topology } from "../../stream/topology.ts";
+import { clientSettings } from "../access.ts";
+import { type ConnectionOptions, withClientConfig, withCluster } from "../connect.ts";
+import type { CliContext } from "../context.ts";
+import type { ProgramOptions } from "./run_command.ts";
+import { registryOf } from "./schemas.ts";
+
+export type InstanceOptions = ProgramOptions & ConnectionOptions & { readonly stateDir: string | undefined };
+
+/** Throws {@link UsageError} for an invalid id; `how` names the way to choose another. */
+export function checkedApplicationId(id: unknown, how: string): string {
+  if (typeof id === "string" && isProgramName(id)) return id;
+  throw new UsageError(
+    `"${id}" is no application id; wanted up to 100 letters, digits, ".", "_" and "-": ${how}`,
+  );
+}
+
+/** Separates the configs of a stream program from those of the connection, which stay in the options. */
+export async function withStreamConfig<O extends ConnectionOptions>(given: O, context: CliContext) {
+  const { options } = await withClientConfig(given, context);
+  const settings = [...clientSettings(options, context)].filter(([name]) => isStreamConfig(name));
+  return { options: { ...given, isOwnConfig: isStreamConfig }, settings, config: streamConfigOf(settings) };
+}
+
+/** Where stores are unless a flag or a config says otherwise; null when the user has no home directory. */
+export function defaultStateDir({ process }: CliContext): string | null {
+  const home = process.env("HOME");
+  const base = process.env("XDG_STATE_HOME") || process.env("LOCALAPPDATA") ||
+    (home && `${home}/.local/state`);
+  return process.env("SLUICE_STATE_DIR") || (base ? `${base}/sluice/streams` : null);
+}
+
+function withoutUndefined<T extends object>(fields: T): { [Name in keyof T]?: Exclude<T[Name], undefined> } {
+  return Object.fromEntries(Object.entries(fields).filter(([, value]) => value !== undefined)) as never;
+}
+
+/** Flags override configs. */
+function streamOptionsOf(flags: ProgramOptions, config: StreamConfig): Partial<StreamOptions> {
+  const deadLetterTopic = flags.deadLetterTopic ?? config["errors.dead.letter.queue.topic.name"];
+  for (const topic of [deadLetterTopic, flags.lateTopic]) if (topic !== undefined) checkedTopic(topic);
+  return withoutUndefined({
+    guarantee: flags.guarantee ??
+      (config["processing.guarantee"] === "at_least_once" ? "at-least-once" : undefined),
+    deadLetterTopic,
+    lateTopic: flags.lateTopic,
+    idleTimeoutMs: flags.idleTimeout,
+    acceptsStateChanges: flags.acceptStateChanges,
+    commitIntervalMs: flags.commitInterval ?? config["commit.interval.ms"],
+    sessionTimeoutMs: flags.sessionTimeout ?? config["session.timeout.ms"],
+    standbyReplicas: flags.standbyReplicas ?? config["num.standby.replicas"],
+    startAt: config["auto.offset.reset"] === "latest" ? "end" as const : undefined,
+    heartbeatIntervalMs: config["heartbeat.interval.ms"],
+    metadataMaxAgeMs: config["metadata.max.age.ms"],
+    transactionTimeoutMs: config["transaction.timeout.ms"],
+    rebalanceTimeoutMs: config["max.poll.interval.ms"],
+    cleanupDelayMs: config["state.cleanup.delay.ms"],
+    cacheBytes: config["statestore.cache.max.bytes"],
+    producer: withoutUndefined({
+      batchBytes: config["batch.size"],
+      bufferBytes: config["buffer.memory"],
+      compression: config["compression.type"],
+      deliveryTimeoutMs: config["delivery.timeout.ms"],
+      lingerMs: config["linger.ms"],
+      maxRequestBytes: config["max.request.size"],
+      requestTimeoutMs: config["request.timeout.ms"],
+      retryBackoffMs: config["retry.backoff.ms"],
+    }),
+    fetcher: withoutUndefined({
+      maxBytes: config["fetch.max.bytes"],
+      maxWaitMs: config["fetch.max.wait.ms"],
+      partitionMaxBytes: config["max.partition.fetch.bytes"],
+      retryBackoffMs: config["retry.backoff.ms"],
+    }),
+  });
+}
+
+/** Null where stores are in memory, with a warning. Throws when a directory that the user has chosen cannot be used. */
+async function stateDirectoryOf(
+  { applicationId }: Topology,
+  { chosen, logger, stateBytes }: { chosen: string | undefined; logger: Logger; stateBytes: number },
+  context: CliContext,
+): Promise<StateDirectory | null> {
+  const { platform, process } = context;
+  const inMemory = (reason: string) => {
+    logger.warn(
+      `stores are in memory, up to ${stateBytes} bytes, and are read from the cluster at each start`,
+      { reason },
+    );
+    return null;
+  };
+  const openDatabase = await platform.databases?.() ?? null;
+  if (openDatabase === null) return inMemory(`${process.runtime} has no node:sqlite`);
+  const root = chosen ?? defaultStateDir(context);
+  if (root === null) {
+    return inMemory("there is no home directory; --state-dir DIRECTORY names a place for them");
+  }
+  try {
+    return StateDirectory.take(process.absolutePath(root), applicationId, {
+      disk: platform.disk,
+      logger,
+      openDatabase,
+    });
+  } catch (error) {
+    if (!(error instanceof DiskError)) throw error;
+    if (chosen !== undefined) {
+      throw new UsageError(`the state directory "${chosen}" cannot be used: ${error.message}`);
+    }
+    return inMemory(`${error.message}; --state-dir DIRECTORY names another place for them`);
+  }
+}
+
+interface InstanceParts
+  extends Partial<Pick<StreamOptions, "onTasks" | "onState" | "stateBytes" | "instanceName">> {
+  readonly topology: Topology;
+  readonly options: InstanceOptions;
+  readonly config: StreamConfig;
+  /** Takes the warnings; they are printed otherwise. */
+  readonly logger?: Logger;
+}
+
+/** Connects, and gives an instance to `run`. Closes all that it has opened when that has ended. */
+export async function withInstance<T>(
+  { topology, options, config, logger: givenLogger, ...others }: InstanceParts,
+  context: CliContext,
+  run: (instance: StreamInstance, cluster: Cluster) => Promise<T>,
+): Promise<T> {
+  const settings = streamOptionsOf(options, config);
+  return await withCluster(options, context, async (connected) => {
+    const { logger, clientId, requestTimeoutMs } = connected.options;
+    const cluster = new Cluster({
+      ...connected.options,
+      logger: givenLogger ?? logger,
+      clientId: config["client.id"] ?? clientId,
+      requestTimeoutMs: config["request.timeout.ms"] ?? requestTimeoutMs,
+    });
+    const directory = !hasStores(topology) ? null : await stateDirectoryOf(topology, {
+      chosen: options.stateDir ?? config["state.dir"],
+      logger: cluster.options.logger,
+      stateBytes: others.stateBytes ?? DEFAULT_LIMIT_BYTES,
+    }, context);
+    const registry = topology.schemas.registry = registryOf(cluster, options, context);
+    const instanceName = `${context.process.hostName()}/${context.process.pid}`;
+    try {
+      return await run(
+        new StreamInstance(cluster, { topology, directory, instanceName, ...settings, ...others }),
+        cluster,
+      );
+    } finally {
+      registry.close();
+      await directory?.close();
+      cluster.close();
+    }
+  });
+}

@@ -1,0 +1,86 @@
+/**
+ * The values of records that `sluice consume --format json` has printed, as a running program gets them. The JSON of
+ * Protobuf has 64-bit integers as text, and only the schema tells them from text with digits.
+ */
+
+import type { Cluster } from "../../client/cluster.ts";
+import { encodeUtf8 } from "../../core/bytes.ts";
+import { messageOf } from "../../core/errors.ts";
+import { decodeValue } from "../../schemas/json_output.ts";
+import type { Schema } from "../../schemas/schema.ts";
+import { type RecordPart, schemaDataOf, type SchemaName } from "../../schemas/wire_format.ts";
+import { jsonOf } from "../../stream/values.ts";
+import { withCluster } from "../connect.ts";
+import { type CliContext, sayLine } from "../context.ts";
+import { JsonPart, jsonRecord } from "../produce/json_record.ts";
+import type { RegistryOptions } from "../schema/registry.ts";
+import { registryOf } from "./schemas.ts";
+
+const DIGITS_AS_TEXT = /"-?\d{1,20}"/;
+
+export class PrintedValues {
+  readonly #options: RegistryOptions;
+  readonly #context: CliContext;
+  /** Null for those that could not be had. */
+  readonly #schemas = new Map<SchemaName, Schema | null>();
+  #hasWarned = false;
+
+  constructor(options: RegistryOptions, context: CliContext) {
+    this.#options = options;
+    this.#context = context;
+  }
+
+  /** The bytes for the key or value of a line, which {@link jsonRecord} has `found` there. */
+  async bytesOf(
+    found: Uint8Array | JsonPart | null,
+    { line, part, topic }: { readonly line: string; readonly part: RecordPart; readonly topic: string },
+  ): Promise<Uint8Array | null> {
+    if (!(found instanceof JsonPart)) return found;
+    const isUnclear = DIGITS_AS_TEXT.test(found.json) &&
+      (part === "key" ? "decodedKey" : "decodedValue") in JSON.parse(line);
+    if (!isUnclear) return encodeUtf8(found.json);
+    const { [part]: bytes, headers } = jsonRecord(line);
+    const named = bytes instanceof Uint8Array ? schemaDataOf(part, bytes, headers) : null;
+    const schema = named && await this.#schemaOf(named.schema, topic);
+    if (named && schema && isDecodedAs(found.json, () => schema.decode(named.data))) {
+      return encodeUtf8(jsonOf(decodeValue(schema, named.data)));
+    }
+    await this.#warn("the registry has no schema that gives this JSON");
+    return encodeUtf8(found.json);
+  }
+
+  async #schemaOf(name: SchemaName, topic: string): Promise<Schema | null> {
+    if (!this.#schemas.has(name)) {
+      const find = (cluster: Cluster) => {
+        const schemas = registryOf(cluster, this.#options, this.#context);
+        return schemas.find(name, topic).finally(schemas.close);
+      };
+      const found = await withCluster(this.#options, this.#context, find).catch((error) =>
+        this.#warn(messageOf(error))
+      );
+      this.#schemas.set(name, found?.parsed ?? null);
+    }
+    return this.#schemas.get(name)!;
+  }
+
+  async #warn(reason: string): Promise<undefined> {
+    if (this.#hasWarned) return;
+    this.#hasWarned = true;
+    await sayLine(
+      this.#context,
+      `digits in quotes stay text here, although for 64-bit integers of Protobuf "sluice stream run" gives numbers: ${
+        reason.split("\n")[0]
+      }; ` +
+        "--bootstrap or --registry says where the schemas are",
+    );
+  }
+}
+
+/** Another cluster has other schemas with the same ids, and a user may have changed the JSON. */
+function isDecodedAs(json: string, decode: () => string): boolean {
+  try {
+    return JSON.stringify(JSON.parse(decode())) === JSON.stringify(JSON.parse(json));
+  } catch {
+    return false;
+  }
+}

@@ -1,0 +1,184 @@
+/**
+ * Queries of the stores of a stream application. Requests and responses are records of one topic, which all instances
+ * follow. So instances need no port, and the permissions of that topic decide who may ask.
+ */
+
+import { encodeUtf8, textOf } from "../core/bytes.ts";
+import { uuidFromRandom } from "../core/uuid.ts";
+import type { Cluster } from "./cluster.ts";
+import { fetchOnce } from "./consumer/fetch_once.ts";
+import type { FetchedRecords } from "./consumer/fetched.ts";
+import { findOffsets, LATEST } from "./offsets.ts";
+import { Producer } from "./producer/producer.ts";
+import { storeRecords } from "./producer/store_records.ts";
+
+export const queriesTopic = (applicationId: string) => `${applicationId}-sluice-queries`;
+
+export const MAX_QUERY_ROWS = 10_000;
+/** How long to wait for the missing responses before asking again, in milliseconds. */
+const ASK_AGAIN_MS = 1_000;
+
+/** Keys are text: as it is for stores whose keys are text, and JSON for others. */
+export interface StoreQuery {
+  readonly store: string;
+  /** One key; otherwise all keys from `from` to `to`, both included. */
+  readonly key?: string | undefined;
+  readonly from?: string | undefined;
+  readonly to?: string | undefined;
+  /** Only windows that start in this time, sessions that end in it; for a history, `untilMs` is the time to look at. */
+  readonly sinceMs?: number | undefined;
+  readonly untilMs?: number | undefined;
+  readonly limit: number;
+  /** Whether keys and values are written with their types, as in stores, instead of as JSON. */
+  readonly isTyped?: boolean;
+}
+
+export interface FoundRow {
+  /** As text: JSON unless the query `isTyped`. */
+  readonly key: string;
+  readonly value: string;
+  readonly timestamp: number;
+  readonly start?: number;
+  readonly end?: number;
+  /** Rows of all tasks are merged in this order. */
+  readonly order: string;
+}
+
+/** The response of one instance. */
+export type QueryResponse =
+  | { readonly problem: QueryError["kind"]; readonly message: string }
+  | {
+    readonly instance: string;
+    /** How many tasks have the store; a global table counts as one. */
+    readonly taskCount: number;
+    readonly tasks: readonly { readonly partition: number; readonly rows: readonly FoundRow[] }[];
+  };
+
+export type PlacedRow = FoundRow & { readonly instance: string; readonly partition: number };
+
+export class QueryError extends Error {
+  override readonly name = "QueryError";
+  readonly kind: "unknown" | "invalid" | "unavailable";
+
+  constructor(kind: QueryError["kind"], message: string) {
+    super(message);
+    this.kind = kind;
+  }
+}
+
+/** The topic of an application's queries, from its end on. Its long polls need a client of their own. */
+export class QueryChannel {
+  readonly #cluster: Cluster;
+  readonly #topic: string;
+  #offset: number;
+
+  static async open(cluster: Cluster, applicationId: string): Promise<QueryChannel> {
+    const topic = queriesTopic(applicationId);
+    const [end] = await findOffsets(cluster, [{ topic, partition: 0 }], { timestamp: LATEST });
+    return new QueryChannel(cluster, topic, end!);
+  }
+
+  private constructor(cluster: Cluster, topic: string, offset: number) {
+    this.#cluster = cluster;
+    this.#topic = topic;
+    this.#offset = offset;
+  }
+
+  /** The key is `request/ID` or `response/ID`. */
+  async send(key: string, message: StoreQuery | QueryResponse): Promise<void> {
+    const producer = new Producer(this.#cluster, {
+      acks: 1,
+      lingerMs: 0,
+      createsTopics: false,
+      deliveryTimeoutMs: this.#cluster.options.requestTimeoutMs,
+    });
+    const record = { key: encodeUtf8(key), value: encodeUtf8(JSON.stringify(message)), partition: 0 };
+    await storeRecords(producer, this.#topic, [record]).finally(() => producer.abort());
+  }
+
+  /** The next messages whose keys begin with `prefix`, without those that are no JSON objects. */
+  async receive(prefix: string, maxWaitMs: number): Promise<[key: string, message: object][]> {
+    const fetched = await fetchOnce(this.#cluster, { topic: this.#topic, partition: 0 }, {
+      offset: this.#offset,
+      maxBytes: 4_194_304,
+      maxWaitMs,
+      isolation: "read_uncommitted",
+    });
+    this.#offset = fetched.nextOffset;
+    return [...messagesIn(fetched, prefix)];
+  }
+}
+
+function* messagesIn(fetched: FetchedRecords, prefix: string): Generator<[string, object]> {
+  for (const { key, value } of fetched.records()) {
+    const name = key === null ? null : textOf(key);
+    if (value === null || name === null || !name.startsWith(prefix)) continue;
+    let message: unknown = null;
+    try {
+      message = JSON.parse(textOf(value) ?? "");
+    } catch {
+      // Any client with write access may send such a record, and nobody waits for a response to it.
+    }
+    if (typeof message === "object" && message !== null) yield [name, message];
+  }
+}
+
+/**
+ * Asks the instances of an application for committed rows. Throws {@link QueryError}, also when a task that may have rows
+ * has not responded within `timeoutMs`: a result is never partial.
+ */
+export async function queryStore(
+  cluster: Cluster,
+  applicationId: string,
+  { timeoutMs, ...query }: StoreQuery & { readonly timeoutMs: number },
+): Promise<PlacedRow[]> {
+  const { clock, random } = cluster.options;
+  const topic = queriesTopic(applicationId);
+  await cluster.refresh([topic]);
+  if (cluster.known(topic) === undefined) {
+    throw new QueryError(
+      "unknown",
+      `application "${applicationId}" has no stores to query: topic ${topic} does not exist, or you may not see it`,
+    );
+  }
+  const channel = await QueryChannel.open(cluster, applicationId);
+  const id = uuidFromRandom((length) => random.bytes(length));
+  const found = new Map<number, readonly PlacedRow[]>();
+  let taskCount = Infinity;
+  const deadlineMs = clock.monotonicMs() + timeoutMs;
+  for (let askMs = 0; found.size < taskCount;) {
+    const nowMs = clock.monotonicMs();
+    if (nowMs >= deadlineMs) throw unavailable(applicationId, { missing: taskCount - found.size, timeoutMs });
+    if (nowMs >= askMs) {
+      askMs = nowMs + ASK_AGAIN_MS;
+      await channel.send(`request/${id}`, query);
+    }
+    for (const [, message] of await channel.receive(`response/${id}`, Math.ceil(askMs - nowMs))) {
+      const response = message as QueryResponse;
+      if ("problem" in response) throw new QueryError(response.problem, response.message);
+      const { instance, tasks } = response;
+      taskCount = response.taskCount;
+      for (const { partition, rows } of tasks) {
+        found.set(partition, rows.map((row) => ({ ...row, instance, partition })));
+      }
+    }
+  }
+  return [...found.values()].flat()
+    .sort((one, other) =>
+      one.order < other.order ? -1 : one.order > other.order ? 1 : one.partition - other.partition
+    )
+    .slice(0, query.limit);
+}
+
+function unavailable(applicationId: string, { missing, timeoutMs }: { missing: number; timeoutMs: number }) {
+  const who = missing === Infinity ? "no instance has" : `${missing} of its tasks have not`;
+  return new QueryError(
+    "unavailable",
+    `query of "${applicationId}" failed: ${who} responded within ${timeoutMs} ms; it may be stopped, or restoring`,
+  );
+}
+
+/** A row as JSON. Its key and value stay the text that they are, so that large integers keep their digits. */
+export function jsonOfRow({ key, value, order: _, ...rest }: PlacedRow): string {
+  return `{"key":${key},"value":${value},${JSON.stringify(rest).slice(1)}`;
+}

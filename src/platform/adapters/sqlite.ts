@@ -1,0 +1,257 @@
+/**
+ * Databases in SQLite. SQLite has checksums for its write-ahead log only, so a seal beside the main file has the checksum
+ * of that file. The main file changes only when the log is folded into it, and is verified before that and when it is
+ * opened. A crash while folding breaks the seal, and the caller builds the database again.
+ */
+
+import { mkdirSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
+import { open } from "node:fs/promises";
+import { join } from "node:path";
+import process from "node:process";
+import type { DatabaseSync } from "node:sqlite";
+import zlib from "node:zlib";
+import { messageOf } from "../../core/errors.ts";
+import { type Database, DatabaseError, type OpenDatabase, type Table } from "../database.ts";
+
+const PAGE_CACHE_KIB = 2_048;
+/** The log is folded when it is larger than this, and than a quarter of the main file. */
+const FOLD_BYTES = 16_777_216;
+const READ_BYTES = 1_048_576;
+const CHECKSUM_BYTES = 4;
+
+/** Null where the runtime has no SQLite. */
+export async function sqliteDatabases(): Promise<OpenDatabase | null> {
+  // A name that is computed keeps bundlers and older runtimes from resolving it.
+  const name = ["node", "sqlite"].join(":");
+  const sqlite = (process.getBuiltinModule?.(name) ?? await import(name).catch(() => null)) as
+    | typeof import("node:sqlite")
+    | null;
+  return sqlite === null ? null : async (directory) => {
+    const database = new SqliteDatabase(directory);
+    await database.open(sqlite.DatabaseSync);
+    return database;
+  };
+}
+
+async function checksumOf(path: string): Promise<number> {
+  const file = await open(path);
+  try {
+    const buffer = new Uint8Array(READ_BYTES);
+    for (let checksum = 0;;) {
+      const { bytesRead } = await file.read(buffer, 0, READ_BYTES, null);
+      if (bytesRead === 0) return checksum | 0;
+      checksum = zlib.crc32(buffer.subarray(0, bytesRead), checksum);
+    }
+  } finally {
+    await file.close();
+  }
+}
+
+const sizeOf = (path: string) => statSync(path, { throwIfNoEntry: false })?.size ?? 0;
+
+class SqliteDatabase implements Database {
+  readonly #directory: string;
+  readonly #path: string;
+  #sqlite: DatabaseSync | null = null;
+  /** The checksum of the main file. */
+  #checksum = 0;
+  #failure: DatabaseError | null = null;
+  #folding: Promise<void> = Promise.resolve();
+
+  constructor(directory: string) {
+    this.#directory = directory;
+    this.#path = join(directory, "state.sqlite");
+  }
+
+  async open(Sqlite: typeof DatabaseSync): Promise<void> {
+    try {
+      mkdirSync(this.#directory, { recursive: true, mode: 0o700 });
+      const isNew = sizeOf(this.#path) === 0;
+      if (isNew) rmSync(`${this.#path}-wal`, { force: true });
+      const sealedVersion = isNew ? 0 : await this.#readSeal();
+      const sqlite = this.#sqlite = new Sqlite(this.#path);
+      sqlite.exec(
+        "pragma locking_mode = exclusive; pragma journal_mode = wal; pragma synchronous = normal; " +
+          `pragma wal_autocheckpoint = 0; pragma cache_size = -${PAGE_CACHE_KIB}`,
+      );
+      if (isNew) await this.#seal(0);
+      // Each commit names the main file that it changes.
+      if (![sealedVersion, this.#checksum].includes(this.#version())) {
+        throw this.#damage("its write-ahead log belongs to another file");
+      }
+      sqlite.exec("begin");
+    } catch (error) {
+      const failure = this.#fail(error);
+      await this.close();
+      throw failure;
+    }
+  }
+
+  table(name: string): Table {
+    const table = `"${name.replaceAll('"', '""')}"`;
+    const { get, put, remove, scan, scanAll } = this.#run(() => {
+      const sqlite = this.#sqlite!;
+      sqlite.exec(`create table if not exists ${table} (k blob primary key, v blob) without rowid`);
+      return {
+        get: sqlite.prepare(`select v from ${table} where k = ?`),
+        put: sqlite.prepare(`replace into ${table} values (?, ?)`),
+        remove: sqlite.prepare(`delete from ${table} where k = ?`),
+        scan: sqlite.prepare(`select k, v from ${table} where k >= ? and k < ? order by k limit ?`),
+        scanAll: sqlite.prepare(`select k, v from ${table} where k >= ? order by k limit ?`),
+      };
+    });
+    return {
+      get: (key) =>
+        this.#run(() => {
+          const row = get.get(storedKey(key));
+          return row === undefined ? null : this.#checked(key, row["v"]);
+        }),
+      put: (key, value) =>
+        void this.#run(() =>
+          value === null ? remove.run(storedKey(key)) : put.run(storedKey(key), withChecksum(key, value))
+        ),
+      scan: (from, before, limit) =>
+        this.#run(() => {
+          const rows = before === null
+            ? scanAll.all(storedKey(from), limit)
+            : scan.all(storedKey(from), storedKey(before), limit);
+          return rows.map(({ k, v }) => {
+            const key = k instanceof Uint8Array ? k : NO_BYTES;
+            return [key, this.#checked(key, v)];
+          });
+        }),
+    };
+  }
+
+  async commit(): Promise<void> {
+    await this.#folding;
+    this.#run(() => this.#sqlite!.exec(`pragma user_version = ${this.#checksum}; commit`));
+    if (sizeOf(`${this.#path}-wal`) > Math.max(FOLD_BYTES, sizeOf(this.#path) / 4)) {
+      // A cache may spill while this waits: such writes must not count by themselves.
+      this.#run(() => this.#sqlite!.exec("begin"));
+      this.#folding = this.#fold().catch((error) => void this.#fail(error));
+      await this.#folding;
+      this.#run(() => {});
+    } else this.#run(() => this.#sqlite!.exec("begin"));
+  }
+
+  async close(): Promise<void> {
+    await this.#folding;
+    const sqlite = this.#sqlite;
+    this.#sqlite = null;
+    const wasSound = this.#failure === null;
+    this.#failure ??= new DatabaseError(`${this.#path}: the database is closed`, false);
+    let isKept = wasSound;
+    try {
+      if (wasSound && sqlite !== null) {
+        sqlite.exec("rollback");
+        const version = this.#version(sqlite);
+        const isChanged = sizeOf(`${this.#path}-wal`) > 0;
+        if (isChanged) await this.#verify();
+        sqlite.exec("pragma wal_checkpoint(truncate)");
+        if (isChanged) await this.#seal(version);
+      }
+    } catch (error) {
+      isKept = false;
+      throw this.#errorOf(error);
+    } finally {
+      sqlite?.close();
+      // Closing has folded the log, so the seal of a database that has failed is not valid any more.
+      if (!isKept) rmSync(this.#directory, { recursive: true, force: true });
+    }
+  }
+
+  /** Folds the log into the main file, unless there have been writes since the commit. */
+  async #fold(): Promise<void> {
+    const sqlite = this.#sqlite!;
+    const changes = () => sqlite.prepare("select total_changes() as n").get()!["n"];
+    const before = changes();
+    await this.#verify();
+    if (changes() !== before) return;
+    sqlite.exec("commit; pragma wal_checkpoint(truncate); begin");
+    await this.#seal(this.#version());
+  }
+
+  #version(sqlite = this.#sqlite!): number {
+    return Number(sqlite.prepare("pragma user_version").get()!["user_version"]);
+  }
+
+  /** Verifies the main file, and returns its `user_version`. */
+  async #readSeal(): Promise<number> {
+    const path = `${this.#path}.seal`;
+    const seal = /^(-?\d+) (-?\d+)\n$/.exec(sizeOf(path) > 0 ? readFileSync(path, "latin1") : "");
+    if (seal === null) throw this.#damage("its checksum is missing");
+    this.#checksum = Number(seal[1]);
+    await this.#verify();
+    return Number(seal[2]);
+  }
+
+  async #verify(): Promise<void> {
+    if (await checksumOf(this.#path) !== this.#checksum) throw this.#damage("checksum mismatch");
+  }
+
+  async #seal(version: number): Promise<void> {
+    this.#checksum = await checksumOf(this.#path);
+    writeFileSync(`${this.#path}.seal`, `${this.#checksum} ${version}\n`);
+  }
+
+  /** The value of a row without its checksum, which finds damage while the database is open. */
+  #checked(key: Uint8Array, stored: unknown): Uint8Array {
+    if (stored instanceof Uint8Array && stored.length >= CHECKSUM_BYTES) {
+      const value = stored.subarray(CHECKSUM_BYTES);
+      const found = stored[0]! | stored[1]! << 8 | stored[2]! << 16 | stored[3]! << 24;
+      if (found === rowChecksum(key, value)) return value;
+    }
+    throw this.#damage("checksum mismatch in a row");
+  }
+
+  /** After one failure all operations fail: SQLite may have undone the writes since the last commit. */
+  #run<T>(operation: () => T): T {
+    if (this.#failure !== null) throw this.#failure;
+    try {
+      return operation();
+    } catch (error) {
+      throw this.#fail(error);
+    }
+  }
+
+  #fail(error: unknown): DatabaseError {
+    return this.#failure ??= this.#errorOf(error);
+  }
+
+  #errorOf(error: unknown): DatabaseError {
+    if (error instanceof DatabaseError) return error;
+    const reason = messageOf(error);
+    const isDamage = /malformed|corrupt|not a database|ENOENT|EISDIR|ENOTDIR|EEXIST/.test(reason);
+    return isDamage ? this.#damage(reason) : new DatabaseError(`${this.#path}: ${reason}`, false);
+  }
+
+  #damage(reason: string): DatabaseError {
+    return new DatabaseError(`${this.#path} is damaged: ${reason}`, true);
+  }
+}
+
+const NO_BYTES = new Uint8Array(0);
+
+/** Runtimes bind an empty array as NULL. Empty text sorts before all bytes, as the empty key must. */
+const storedKey = (key: Uint8Array) => key.length === 0 ? "" : key;
+
+/** FNV-1a: rows are short, and a native call would cost more than the loop. */
+function rowChecksum(key: Uint8Array, value: Uint8Array): number {
+  let hash = 0x811c9dc5 | 0;
+  for (let index = 0; index < key.length; index++) hash = Math.imul(hash ^ key[index]!, 0x01000193);
+  for (let index = 0; index < value.length; index++) hash = Math.imul(hash ^ value[index]!, 0x01000193);
+  return hash;
+}
+
+/** SQLite copies what is bound, so short rows share one buffer. */
+const shortRow = new Uint8Array(4_096);
+
+function withChecksum(key: Uint8Array, value: Uint8Array): Uint8Array {
+  const length = CHECKSUM_BYTES + value.length;
+  const stored = length <= shortRow.length ? shortRow.subarray(0, length) : new Uint8Array(length);
+  const checksum = rowChecksum(key, value);
+  for (let index = 0; index < CHECKSUM_BYTES; index++) stored[index] = checksum >> 8 * index;
+  stored.set(value, CHECKSUM_BYTES);
+  return stored;
+}

@@ -1,0 +1,43 @@
+/** Programs run without a type check, so their options are checked when they are declared. */
+
+import { nearest } from "../../config/suggest.ts";
+import { UsageError } from "../../core/errors.ts";
+
+export const SERDE_OPTIONS = ["key", "value"] as const;
+export const STORE_OPTIONS = [...SERDE_OPTIONS, "store"] as const;
+export const HISTORY_OPTIONS = [...STORE_OPTIONS, "history"] as const;
+
+/** The types of the options that nothing else checks. */
+const types: Readonly<Record<string, string>> = {
+  store: "string",
+  name: "string",
+  subject: "string",
+  message: "string",
+  partitions: "number",
+  maxRecords: "number",
+  maxBytes: "number",
+  partitioner: "function",
+  stores: "object",
+};
+
+/** Returns the options. Throws {@link UsageError} when they are no object, or have another name than those `known`. */
+export function checked<T>(operator: string, options: T, known: readonly string[]): T {
+  if (typeof options !== "object" || options === null || Array.isArray(options)) {
+    const found = typeof options === "function" ? "a function" : JSON.stringify(options);
+    throw new UsageError(
+      `${operator}: its options are ${found}; expected an object with ${known.join(", ")}`,
+    );
+  }
+  for (const [name, value] of Object.entries(options)) {
+    if (!known.includes(name)) {
+      const near = nearest(name, known);
+      const hint = near === null ? `expected ${known.join(", ")}` : `did you mean ${near}?`;
+      throw new UsageError(`${operator}: unknown option "${name}"; ${hint}`);
+    }
+    const type: string = typeof value;
+    if (value !== undefined && type !== (types[name] ?? type)) {
+      throw new UsageError(`${operator}: option ${name} has the type ${type}; expected ${types[name]}`);
+    }
+  }
+  return options;
+}

@@ -1,0 +1,40 @@
+/** The form in which an application writes keys that are objects to its stores and repartition topics. */
+
+import { isJson, jsonOf, sortedKey, storedText } from "./values.ts";
+
+/** How many sets of property names are compared. */
+const MAX_SHAPES = 1_000;
+
+export class KeyForm {
+  /**
+   * Whether properties are sorted. Applications that began without that go on without it: their rows are in the
+   * partitions of the keys as the program wrote them.
+   */
+  isSorted = true;
+  /** Called once, with a key whose properties came in two orders although they are not sorted. */
+  onTwoOrders: (key: string) => void = () => {};
+  /** The order of the names that was seen first, by the sorted names; null after a second order. */
+  #orders: Map<string, string> | null = new Map();
+
+  of(key: unknown): unknown {
+    if (typeof key !== "object" || key === null) return key;
+    return this.isSorted ? sortedKey(key) : key;
+  }
+
+  /** The same for a key that is written as JSON. */
+  ofJson(key: unknown): unknown {
+    if (this.isSorted || typeof key !== "object" || key === null) return this.of(key);
+    this.#compare(key);
+    return isJson(key) ? key : JSON.parse(jsonOf(key));
+  }
+
+  #compare(key: object): void {
+    if (this.#orders === null || Array.isArray(key)) return;
+    const names = Object.keys(key);
+    const [order, sorted] = [names.join(), names.sort().join()];
+    if (!this.#orders.has(sorted) && this.#orders.size < MAX_SHAPES) this.#orders.set(sorted, order);
+    if ((this.#orders.get(sorted) ?? order) === order) return;
+    this.#orders = null;
+    this.onTwoOrders(storedText(key));
+  }
+}

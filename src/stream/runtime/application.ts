@@ -1,0 +1,153 @@
+/** What an application remembers of itself, in a topic of its own: its stores, its topics, and how it writes keys. */
+
+import { createMissingTopics } from "../../client/admin/topics.ts";
+import type { Cluster } from "../../client/cluster.ts";
+import { TopicFollower } from "../../client/consumer/topic_follower.ts";
+import { BrokerError } from "../../client/errors.ts";
+import { CoordinatorClient } from "../../client/group/coordinator_client.ts";
+import { fetchOffsets } from "../../client/group/group_offsets.ts";
+import { Producer } from "../../client/producer/producer.ts";
+import { storeRecords } from "../../client/producer/store_records.ts";
+import { encodeUtf8, textOf } from "../../core/bytes.ts";
+import { UsageError } from "../../core/errors.ts";
+import { ErrorCode } from "../../protocol/error_codes.ts";
+import { type KnownStore, knownStores, storeChanges } from "../store_changes.ts";
+import { internalTopics, type Topology } from "../topology.ts";
+
+const KEY = "application";
+
+export const applicationTopic = (applicationId: string) => `${applicationId}-sluice-application`;
+
+export interface Remembered {
+  readonly stores: readonly KnownStore[];
+  /** All internal topics that it has ever had. */
+  readonly topics: readonly string[];
+  readonly sortsKeys: boolean;
+}
+
+/** Null when the application has no such record. Throws {@link UsageError} for a record that is not ours. */
+export async function readApplication(cluster: Cluster, applicationId: string): Promise<Remembered | null> {
+  const topic = applicationTopic(applicationId);
+  await cluster.refresh([topic]);
+  if (cluster.known(topic) === undefined) return null;
+  let text: string | null = null;
+  await new TopicFollower(topic, {
+    clear: () => text = null,
+    apply(fetched) {
+      for (const { key, value } of fetched.records()) {
+        if (key !== null && textOf(key) === KEY) text = value === null ? null : textOf(value) ?? "";
+      }
+    },
+  }).read(cluster);
+  return text === null ? null : parsed(text, topic);
+}
+
+function parsed(text: string, topic: string): Remembered {
+  try {
+    const { stores, topics, sortsKeys } = JSON.parse(text) as Remembered;
+    const isValid = typeof sortsKeys === "boolean" && topics.every((one) => typeof one === "string") &&
+      stores.every(({ name }) => typeof name === "string");
+    if (isValid) return { stores, topics, sortsKeys };
+  } catch {
+    // Refused below.
+  }
+  throw new UsageError(
+    `invalid record "${KEY}" in topic "${topic}"; expected the one that Sluice writes there`,
+  );
+}
+
+export function isDenied(error: unknown): boolean {
+  return error instanceof BrokerError && error.code === ErrorCode.TOPIC_AUTHORIZATION_FAILED;
+}
+
+export class Application {
+  readonly #cluster: Cluster;
+  readonly #topology: Topology;
+  /** The record to write once the program runs; null when there is nothing new. */
+  #next: Remembered | null = null;
+
+  constructor(cluster: Cluster, topology: Topology) {
+    this.#cluster = cluster;
+    this.#topology = topology;
+  }
+
+  /**
+   * Compares the program with what the application remembers, before its topics are created. Warns of stores that begin
+   * or end, and throws {@link UsageError} where state would be lost or misread, unless that `isAccepted`.
+   */
+  async check({ isAccepted }: { readonly isAccepted: boolean }): Promise<void> {
+    const { applicationId, keyForm } = this.#topology;
+    const { logger } = this.#cluster.options;
+    const internal = [...internalTopics(this.#topology)];
+    const stores = knownStores(this.#topology);
+    // Looked at first: a new application writes its record before it creates these.
+    await this.#cluster.refresh(internal);
+    const existing = internal.filter((topic) => this.#cluster.known(topic) !== undefined);
+    keyForm.onTwoOrders = (key) =>
+      logger.warn("keys with the same properties in another order are different keys in this application", {
+        reason:
+          `${key}; write them in one order, or run "sluice stream reset ${applicationId}", which deletes its state`,
+      });
+    try {
+      const former = await readApplication(this.#cluster, applicationId);
+      const sortsKeys = keyForm.isSorted = former?.sortsKeys ?? existing.length === 0;
+      const next = { stores, topics: [...new Set([...former?.topics ?? [], ...internal])], sortsKeys };
+      if (former !== null) {
+        this.#compare(former, { stores, isAccepted });
+        if (JSON.stringify(next) !== JSON.stringify(former)) this.#next = next;
+      } else if (internal.length > 0) {
+        await this.#warnOfNew(stores.filter(({ topic, isFilled }) => !isFilled && !existing.includes(topic)));
+        await this.#write(next);
+      }
+    } catch (error) {
+      if (!isDenied(error)) throw error;
+      keyForm.isSorted = false;
+      logger.warn("the application cannot remember its stores, so changes of the program are not checked", {
+        reason: (error as Error).message,
+      });
+    }
+  }
+
+  /** Remembers the program, once the group has accepted it. */
+  async onRunning(): Promise<void> {
+    if (this.#next !== null) await this.#write(this.#next);
+    this.#next = null;
+  }
+
+  #compare(
+    former: Remembered,
+    now: { readonly stores: readonly KnownStore[]; readonly isAccepted: boolean },
+  ): void {
+    const { applicationId } = this.#topology;
+    const { conflicts, notes } = storeChanges(former.stores, now.stores);
+    if (conflicts.length > 0 && !now.isAccepted) {
+      throw new UsageError(
+        `the stores of "${applicationId}" have changed: ${conflicts.join("; ")}. ` +
+          'To keep a state, give its operator the former name, as in count({ store: "NAME" }). ' +
+          "--accept-state-changes goes on as described, and results may then be wrong. " +
+          `"sluice stream reset ${applicationId}" deletes all state, and all results are written again.`,
+      );
+    }
+    for (const note of [...conflicts, ...notes]) this.#cluster.options.logger.warn(note);
+  }
+
+  /** An application without a record may have run before: without stores, or with an earlier release. */
+  async #warnOfNew(stores: readonly KnownStore[]): Promise<void> {
+    if (stores.length === 0) return;
+    const { applicationId } = this.#topology;
+    const coordinator = new CoordinatorClient(this.#cluster, applicationId);
+    const offsets = await fetchOffsets(this.#cluster, coordinator, applicationId, null)
+      .finally(() => coordinator.close());
+    if (offsets.length === 0) return;
+    for (const note of storeChanges([], stores).notes) this.#cluster.options.logger.warn(note);
+  }
+
+  async #write(remembered: Remembered): Promise<void> {
+    const name = applicationTopic(this.#topology.applicationId);
+    const configs = [["cleanup.policy", "compact"]] as const;
+    await createMissingTopics(this.#cluster, [{ name, partitions: 1, replicationFactor: -1, configs }]);
+    const producer = new Producer(this.#cluster, { idempotent: false, maxInFlight: 1, lingerMs: 0 });
+    const record = { key: encodeUtf8(KEY), value: encodeUtf8(JSON.stringify(remembered)), partition: 0 };
+    await storeRecords(producer, name, [record]).finally(() => producer.abort());
+  }
+}

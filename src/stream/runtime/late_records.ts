@@ -1,0 +1,53 @@
+/** Counts the records that came too late for an operator, and warns of them without flooding the log. */
+
+import type { Logger } from "../../core/logger.ts";
+import type { Clock } from "../../platform/platform.ts";
+import type { LateRecord } from "../task.ts";
+
+/** The least time between two warnings, in milliseconds. */
+const INTERVAL_MS = 10_000;
+
+/** Why a record was left out, for people. */
+export function lateReason({ store, timeMs }: Pick<LateRecord, "store" | "timeMs">): string {
+  const time = new Date(timeMs);
+  return `too late for store "${store}", whose time is ${
+    Number.isNaN(time.getTime()) ? timeMs : time.toISOString()
+  }`;
+}
+
+export class LateRecords {
+  /** Since the start of the instance. Records that are processed again after an error count again. */
+  count = 0;
+  readonly #clock: Clock;
+  readonly #logger: Logger;
+  readonly #topic: string | null;
+  #toldCount = 0;
+  #toldMs = -Infinity;
+  #last = "";
+
+  /** `topic` is where late records go, if anywhere. */
+  constructor({ clock, logger }: { readonly clock: Clock; readonly logger: Logger }, topic: string | null) {
+    this.#clock = clock;
+    this.#logger = logger;
+    this.#topic = topic;
+  }
+
+  add(late: LateRecord, partition: number): void {
+    if (this.count++ > this.#toldCount) return;
+    this.#last = `${late.topic}-${partition} at offset ${late.record.offset} was ${lateReason(late)}`;
+    this.tell();
+  }
+
+  /** Warns of the records since the last warning, if that is due or `isLast`. */
+  tell({ isLast = false }: { readonly isLast?: boolean } = {}): void {
+    if (this.count === this.#toldCount) return;
+    const nowMs = this.#clock.monotonicMs();
+    if (!isLast && nowMs - this.#toldMs < INTERVAL_MS) return;
+    const fate = this.#topic === null
+      ? "dropped; a longer grace includes them and delays final results, and --late-topic TOPIC keeps them"
+      : `written to "${this.#topic}"`;
+    this.#logger.warn(`late records so far: ${this.count}, ${fate}`, { reason: this.#last });
+    this.#toldCount = this.count;
+    this.#toldMs = nowMs;
+  }
+}

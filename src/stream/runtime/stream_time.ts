@@ -1,0 +1,198 @@
+/**
+ * Moves the time of tasks that records alone do not move.
+ *
+ * Behind a repartition, time follows the slowest task before it that is not idle. Tasks commit their time with their
+ * offsets, after their records are stored. So this reads first the committed times, then the ends of the repartition
+ * topics: a task that has read that far has all records from before those times, whichever instance wrote them.
+ *
+ * With an idle timeout, the time of a task whose topics are quiet follows the clock.
+ */
+
+import type { Cluster } from "../../client/cluster.ts";
+import type { CommittedOffset } from "../../client/group/group_offsets.ts";
+import { keyOf } from "../../client/group/topic_partitions.ts";
+import type { TopicPartition } from "../../client/leaders.ts";
+import { EARLIEST, findOffsets, LATEST } from "../../client/offsets.ts";
+import { markIn } from "../marks.ts";
+import { internalTopics, type Subtopology, type Topology } from "../topology.ts";
+import type { RunningTask } from "./running_task.ts";
+import { heldSubtopologies, upstreamOf, usesTime } from "./upstream.ts";
+
+/** A task that has read all its records counts as idle, and as being where the others were so long ago. */
+const IDLE_MS = 1_000;
+/** The most limits that wait for a task to read on. */
+const MAX_WAITING = 1_000;
+
+interface StreamTimeParts {
+  readonly cluster: Cluster;
+  readonly topology: Topology;
+  readonly idleTimeoutMs: number | null;
+  readonly committed: (places: readonly TopicPartition[]) => Promise<readonly CommittedOffset[]>;
+}
+
+/** The last commit of a task. */
+interface Progress {
+  /** Whether its topics have records that it has not processed, repartition topics aside. */
+  readonly isBehind: boolean;
+  readonly timeMs: number;
+  /** The largest timestamp that it has read or written. */
+  readonly latestMs: number;
+  /** Its own limit; null where it has none. */
+  readonly limitMs: number | null;
+}
+
+/** The time up to which all `tasks` have written their records. `idleMs` is the time of those that are idle. */
+function limitOf(tasks: readonly Progress[], idleMs: number): number {
+  const times = tasks.map(({ isBehind, timeMs, limitMs }) =>
+    isBehind ? Math.min(timeMs, limitMs ?? Infinity) : limitMs === null ? Math.max(timeMs, idleMs) : limitMs
+  );
+  return times.reduce((least, time) => Math.min(least, time), Infinity);
+}
+
+interface Followed {
+  /** Each limit holds once the task has read up to the ends, by topic. */
+  readonly waiting: { readonly limitMs: number; readonly ends: ReadonlyMap<string, number> }[];
+  /** Since when neither the task nor one before it has had a record; null while one has. */
+  quiet: { readonly sinceMs: number; readonly offsets: string; readonly timeMs: number } | null;
+  /** Where the clock has moved its time. */
+  clockMs: number;
+}
+
+export class StreamTime {
+  readonly #parts: StreamTimeParts;
+  readonly #held: ReadonlySet<Subtopology>;
+  readonly #internal: ReadonlySet<string>;
+  readonly #followed = new WeakMap<RunningTask, Followed>();
+  /** The latest timestamps of the tasks before each subtopology at the last looks, the oldest first. */
+  readonly #latest = new Map<Subtopology, { readonly atMs: number; readonly ms: number }[]>();
+
+  constructor(parts: StreamTimeParts) {
+    this.#parts = parts;
+    this.#held = heldSubtopologies(parts.topology);
+    this.#internal = internalTopics(parts.topology);
+  }
+
+  /** Whether any task needs {@link look}. */
+  get isNeeded(): boolean {
+    const { idleTimeoutMs, topology } = this.#parts;
+    return this.#held.size > 0 || (idleTimeoutMs !== null && topology.subtopologies.some(usesTime));
+  }
+
+  /** Asks the cluster how far tasks are. It changes no task, so it may run at any time. */
+  async look(tasks: readonly RunningTask[]): Promise<void> {
+    const { cluster, idleTimeoutMs, topology } = this.#parts;
+    for (const [subtopology, own] of Map.groupBy(tasks, (one) => one.subtopology)) {
+      const isHeld = this.#held.has(subtopology);
+      if (!isHeld && (idleTimeoutMs === null || !usesTime(subtopology))) continue;
+      const before: Progress[] = [];
+      for (const one of isHeld ? upstreamOf(topology, subtopology) : []) {
+        before.push(...await this.#progressOf(one));
+      }
+      const limitMs = this.#limitFor(subtopology, before);
+      const inputs = own.flatMap((one) => one.inputs);
+      const offsets = await findOffsets(cluster, inputs, { timestamp: LATEST });
+      const ends = new Map(inputs.map((input, index) => [input, offsets[index]!]));
+      for (const running of own) {
+        const ofTask = new Map(running.inputs.map((input) => [input.topic, ends.get(input)!]));
+        if (isHeld) this.#addLimit(running, limitMs, ofTask);
+        this.#watchQuiet(running, ofTask, before);
+      }
+    }
+  }
+
+  /** Moves the time of a task as far as the last looks allow. */
+  apply(running: RunningTask): void {
+    const followed = this.#followed.get(running);
+    if (followed === undefined) return;
+    const { waiting, quiet, clockMs } = followed;
+    const isRead = (ends: ReadonlyMap<string, number>) =>
+      running.inputs.every(({ topic, offset }) => !this.#internal.has(topic) || offset >= ends.get(topic)!);
+    // Results of asynchronous steps may be earlier than the limit.
+    if (!running.task.work.isIdle) return;
+    while (waiting.length > 0 && isRead(waiting[0]!.ends)) {
+      running.task.raiseTimeLimit(waiting.shift()!.limitMs);
+    }
+    if (quiet?.offsets === offsetsOf(running) && clockMs > running.task.streamTimeMs) {
+      running.task.advanceTo(clockMs);
+    }
+  }
+
+  #stateOf(running: RunningTask): Followed {
+    const followed = this.#followed.get(running) ?? { waiting: [], quiet: null, clockMs: -1 };
+    this.#followed.set(running, followed);
+    return followed;
+  }
+
+  #addLimit(running: RunningTask, limitMs: number, ends: ReadonlyMap<string, number>): void {
+    const { waiting } = this.#stateOf(running);
+    if (limitMs <= (waiting.at(-1)?.limitMs ?? -1)) return;
+    waiting[Math.min(waiting.length, MAX_WAITING)] = { limitMs, ends };
+  }
+
+  #watchQuiet(running: RunningTask, ends: ReadonlyMap<string, number>, before: readonly Progress[]): void {
+    const { idleTimeoutMs, cluster } = this.#parts;
+    if (idleTimeoutMs === null) return;
+    const followed = this.#stateOf(running);
+    const nowMs = cluster.options.clock.monotonicMs();
+    const offsets = offsetsOf(running);
+    const timeMs = running.task.streamTimeMs;
+    const isBehind = before.some((one) => one.isBehind) || timeMs < 0 ||
+      running.inputs.some(({ topic, offset }) => offset < ends.get(topic)!);
+    // Tasks before it may be at work on a backlog that has no record for this partition.
+    const stamp = before.map(({ latestMs }) => latestMs).join();
+    if (isBehind || followed.quiet?.offsets !== offsets || this.#stamps.get(running) !== stamp) {
+      followed.quiet = isBehind ? null : { sinceMs: nowMs, offsets, timeMs };
+      followed.clockMs = -1;
+      this.#stamps.set(running, stamp);
+      return;
+    }
+    const quietMs = nowMs - followed.quiet.sinceMs;
+    // Whole seconds, because each step is a commit.
+    if (quietMs >= idleTimeoutMs) {
+      followed.clockMs = followed.quiet.timeMs + Math.floor(quietMs / 1_000) * 1_000;
+    }
+  }
+
+  readonly #stamps = new WeakMap<RunningTask, string>();
+
+  #limitFor(subtopology: Subtopology, before: readonly Progress[]): number {
+    const atMs = this.#parts.cluster.options.clock.monotonicMs();
+    const latest = this.#latest.get(subtopology) ?? [];
+    this.#latest.set(subtopology, latest);
+    latest.push({ atMs, ms: before.reduce((most, { latestMs }) => Math.max(most, latestMs), -1) });
+    while (latest.length > 1 && atMs - latest[1]!.atMs >= IDLE_MS) latest.shift();
+    return limitOf(before, atMs - latest[0]!.atMs >= IDLE_MS ? latest[0]!.ms : -1);
+  }
+
+  async #progressOf(subtopology: Subtopology): Promise<Progress[]> {
+    const { cluster } = this.#parts;
+    const places: TopicPartition[] = [];
+    for (const topic of subtopology.sources) {
+      for (const { index } of (await cluster.topic(topic)).partitions) {
+        places.push({ topic, partition: index });
+      }
+    }
+    const committed = new Map((await this.#parts.committed(places)).map((one) => [keyOf(one), one]));
+    const offsetOf = (place: TopicPartition) => Number(committed.get(keyOf(place))?.offset ?? 0);
+    const isHeld = this.#held.has(subtopology);
+    const read = places.filter(({ topic }) => !isHeld || !this.#internal.has(topic));
+    const ends = await findOffsets(cluster, read, { timestamp: LATEST, isolation: "read_committed" });
+    const endOf = new Map(read.map((place, index) => [place, ends[index]!]));
+    const unread = read.filter((place) => offsetOf(place) < endOf.get(place)!);
+    // Retention may have deleted all that was not read.
+    const starts = await findOffsets(cluster, unread, { timestamp: EARLIEST });
+    const behind = new Set(unread.filter((place, index) => starts[index]! < endOf.get(place)!));
+    return [...Map.groupBy(places, ({ partition }) => partition).values()].map((ofTask) => {
+      const marks = ofTask.map((place) => committed.get(keyOf(place))?.metadata).find((text) => text) ?? "";
+      const timeMs = markIn(marks, "time");
+      return {
+        isBehind: ofTask.some((place) => behind.has(place)),
+        timeMs,
+        latestMs: Math.max(timeMs, markIn(marks, "sent")),
+        limitMs: isHeld ? markIn(marks, "limit") : null,
+      };
+    });
+  }
+}
+
+const offsetsOf = ({ inputs }: RunningTask) => inputs.map(({ offset }) => offset).join();

@@ -1,0 +1,84 @@
+/** Options of sources and operators: unknown ones are refused, and the others act. */
+
+import assert from "node:assert/strict";
+import {
+  session,
+  store,
+  stream,
+  table,
+  testStream,
+  untilWindowCloses,
+  windowStore,
+} from "../../../src/stream/index.ts";
+
+Deno.test("an unknown option is refused with the nearest one", async () => {
+  const wrong = { stor: "x", grase: "1s" } as never;
+  const grouped = () => stream("in").groupByKey();
+  for (
+    const declare of [
+      () => stream("in", wrong),
+      () => table("in", wrong),
+      () => stream("in").to("out", wrong),
+      () => stream("in").mapValuesAsync(() => Promise.resolve(1), wrong),
+      () => stream("in").join(stream("other"), () => 1, wrong),
+      () => table("in").join(table("other"), () => 1, wrong),
+      () => grouped().window("1m", wrong),
+      () => grouped().window("1m").count(wrong),
+      () => session("1m", wrong),
+      () => store(wrong),
+    ]
+  ) await assert.rejects(testStream(declare), /unknown option "stor"/);
+  await assert.rejects(
+    testStream(() => grouped().count(wrong)),
+    /count: unknown option "stor"; did you mean store\?/,
+  );
+  await assert.rejects(testStream(() => grouped().window("1m", "10s" as never)), /its options are "10s"/);
+});
+
+Deno.test("windows follow the time in the records, count late ones, and close when the topic is quiet", async () => {
+  const app = await testStream(() =>
+    stream<{ at: number }>("in", { timestamp: ({ at }) => new Date(at) })
+      .groupByKey().window(10).count().suppress(untilWindowCloses()).toStream((_, { start }) => start).to(
+        "out",
+      ), { startMs: 5_000, idleTimeout: "1s" });
+  const results = () => app.read("out").map(({ key, value }) => [key, value]);
+  for (const at of [1, 2, 11, 3]) await app.send("in", { key: "a", value: { at } });
+  await app.advance(999);
+  assert.deepEqual([results(), app.lateRecords], [[[0, 2]], 1]);
+  await app.advance(1);
+  assert.deepEqual(results(), [[10, 1]]);
+  await assert.rejects(app.send("in", { key: "a", value: {} }), /timestamp: its function returned/);
+});
+
+Deno.test("a record without a partner is passed on when the topics are quiet", async () => {
+  const app = await testStream(
+    () => stream("one").leftJoin(stream("two"), (one, two) => [one, two], { within: "1s" }).to("out"),
+    { idleTimeout: "1s" },
+  );
+  await app.send("one", { key: "a", value: 1 });
+  await app.advance("2s");
+  assert.deepEqual(app.read("out").map(({ value }) => value), [[1, null]]);
+});
+
+Deno.test("a stream reads several topics, or those of a pattern except its own sinks", async () => {
+  const app = await testStream(() => {
+    stream(["one", "two"]).groupByKey().count().to("counts");
+    stream(/^logs-/).to("logs-all");
+  });
+  for (const topic of ["one", "two", "logs-a", "logs-b"]) await app.send(topic, { key: "a", value: topic });
+  assert.deepEqual(app.read("counts").map(({ value }) => value), [1, 2]);
+  assert.deepEqual(app.read("logs-all").map(({ value }) => value), ["logs-a", "logs-b"]);
+});
+
+Deno.test("a processor yields records, and its window store forgets old rows", async () => {
+  const app = await testStream(() =>
+    stream<number>("in").process(({ stores: { seen } }) =>
+      function* ({ key, value, timestamp }) {
+        seen.put(key, timestamp, value);
+        yield { key, value: Array.from(seen.fetch(key, 0, timestamp), ([, one]) => one).join() };
+      }, { stores: { seen: windowStore<number>({ retention: 10 }) } }).to("out")
+  );
+  for (const timestamp of [1, 5, 12, 2]) await app.send("in", { key: "a", value: timestamp, timestamp });
+  assert.deepEqual(app.read("out").map(({ value }) => value), ["1", "1,5", "5,12", ""]);
+  assert.equal(app.lateRecords, 1);
+});

@@ -1,0 +1,103 @@
+/** Rows are a sorted map, in memory and on disk, and a database finds damage to its files. */
+
+import assert from "node:assert/strict";
+import fc from "fast-check";
+import { encodeUtf8 } from "../../../src/core/bytes.ts";
+import { sqliteDatabases } from "../../../src/platform/adapters/sqlite.ts";
+import type { Table } from "../../../src/platform/database.ts";
+import { bytesOfHeld } from "../../../src/stream/stores/cell.ts";
+import { StateMemory } from "../../../src/stream/stores/memory.ts";
+import { Rows } from "../../../src/stream/stores/rows.ts";
+
+const openDatabase = (await sqliteDatabases())!;
+const text = (bytes: Uint8Array) => new TextDecoder().decode(bytes);
+
+async function inDirectory(run: (directory: string) => Promise<void>): Promise<void> {
+  const directory = Deno.makeTempDirSync();
+  await run(`${directory}/task`).finally(() => Deno.removeSync(directory, { recursive: true }));
+}
+
+Deno.test("rows and their changelog equal a map, whatever the cache holds", () =>
+  inDirectory(async (directory) => {
+    const database = await openDatabase(directory);
+    const id = fc.string({ unit: fc.constantFrom("\0", "a", "\xff"), maxLength: 3 });
+    const change = fc.tuple(id, fc.option(fc.constantFrom("", "x", "é")), id, id);
+    let count = 0;
+    fc.assert(
+      fc.property(
+        fc.constantFrom(null, 0, 700, 1e6),
+        fc.array(change, { size: "medium" }),
+        (cache, changes) => {
+          const [model, log] = [new Map<string, string>(), new Map<string, string>()];
+          const set = (map: typeof log, id: string, value: string | null) =>
+            value === null ? map.delete(id) : map.set(id, value);
+          const rows = new Rows(
+            "rows",
+            new StateMemory(1e9, cache ?? 0),
+            (id, value) => set(log, id, value && text(value)),
+          );
+          if (cache !== null) rows.attach(database.table(`${count++}`));
+          for (const [id, value, from, before] of changes) {
+            rows.put(id, value, 1);
+            set(model, id, value);
+            const cell = rows.get(from);
+            assert.equal(cell && text(bytesOfHeld(cell.held)), model.get(from) ?? null);
+            const expected = [...model.keys()].filter((one) => one >= from && one < before).sort();
+            assert.deepEqual(Array.from(rows.range(from, before), ([one]) => one), expected);
+          }
+          rows.log();
+          assert.deepEqual(log, model);
+        },
+      ),
+      { numRuns: 60 },
+    );
+    await database.close();
+  }));
+
+Deno.test("a row that changes often is written to the changelog once", () => {
+  let count = 0;
+  const rows = new Rows("rows", new StateMemory(), () => count++);
+  for (let value = 0; value < 1_000; value++) rows.put(`${value % 10}`, value, 0);
+  rows.log();
+  assert.equal(count, 10);
+});
+
+Deno.test("a scan of a large table reads about what it returns, and the cache stays bounded", () =>
+  inDirectory(async (directory) => {
+    const database = await openDatabase(directory);
+    const table = database.table("rows");
+    let readCount = 0;
+    const scan: Table["scan"] = (...range) => table.scan(...range).filter(() => ++readCount);
+    const memory = new StateMemory(0, 10_000);
+    const rows = new Rows("rows", memory, () => {});
+    rows.attach({ ...table, scan });
+    for (let value = 0; value < 3_000; value++) rows.put(`${value}`, value, 0);
+    const [first] = rows.range("2", null);
+    assert.equal(first![0], "2");
+    assert.ok(
+      readCount < 10 && memory.cachedBytes <= 10_000,
+      `${readCount} rows, ${memory.cachedBytes} bytes`,
+    );
+    await database.close();
+  }));
+
+Deno.test("a database has what was committed, also after its log was folded, and finds a changed byte", () =>
+  inDirectory(async (directory) => {
+    const [one, two] = [encodeUtf8("one"), encodeUtf8("two")];
+    const first = await openDatabase(directory);
+    const table = first.table("rows");
+    table.put(one, new Uint8Array(17_000_000));
+    await first.commit();
+    assert.equal(Deno.statSync(`${directory}/state.sqlite-wal`).size, 0);
+    table.put(one, two);
+    await first.commit();
+    table.put(two, two);
+    await first.close();
+    const second = await openDatabase(directory);
+    assert.deepEqual([second.table("rows").get(one), second.table("rows").get(two)], [two, null]);
+    await second.close();
+    const bytes = Deno.readFileSync(`${directory}/state.sqlite`);
+    bytes[5_000]! ^= 1;
+    Deno.writeFileSync(`${directory}/state.sqlite`, bytes);
+    await assert.rejects(openDatabase(directory), { isDamage: true });
+  }));
