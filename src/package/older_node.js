@@ -1,5 +1,9 @@
 /** What Sluice uses of today's language and Node 20 lacks. */
 
+import { spareZstd } from "./older_zstd.js";
+
+globalThis[Symbol.for("sluice.spareZstd")] = spareZstd;
+
 Promise.withResolvers ??= function () {
   const parts = {};
   parts.promise = new this((resolve, reject) => Object.assign(parts, { resolve, reject }));

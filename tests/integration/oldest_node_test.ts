@@ -2,6 +2,7 @@
 
 import assert from "node:assert/strict";
 import kafkajs from "kafkajs";
+import { runProgram } from "../../scripts/checks/check.ts";
 import { oldestNodeCommand } from "../../scripts/runtimes.ts";
 import npm from "../../package.json" with { type: "json" };
 import { bootstrapOf, startBroker } from "../harness/broker.ts";
@@ -58,4 +59,27 @@ Deno.test("the oldest Node serves a login, a transaction and a consumer group", 
   assert.equal(topics.status, 200);
   assert.match(await topics.text(), /"orders"/);
   assert.doesNotMatch(broker.stderr, /"level":"(warn|error)"/);
+});
+
+Deno.test("the oldest Node, whose zlib lacks zstd, reads and writes it within bounds", async () => {
+  const script = `
+    import { execFileSync } from "node:child_process";
+    import { load } from ${JSON.stringify(new URL("../../src/package/load.js", import.meta.url))};
+    const { zstdCompress, zstdDecompress } = await load("src/records/compression/zstd.ts");
+    const zstd = (flag, input) => execFileSync("zstd", [flag], { input, maxBuffer: Infinity });
+    const refusal = (...args) => { try { zstdDecompress(...args); } catch ({ reason }) { return reason; } };
+    const text = Buffer.from(Array.from({ length: 100_000 }, (_, index) => index).join());
+    // A frame from a pipe does not say how long its content is.
+    const frame = zstd("-c", text);
+    console.log(
+      Buffer.concat([text, text]).equals(zstdDecompress(Buffer.concat([frame, frame]), 2 * text.length)),
+      text.equals(zstd("-dc", zstdCompress(text, 3))),
+      zstdDecompress(zstdCompress(new Uint8Array(0), 3), 0).length,
+      zstdDecompress(zstd("-c", Buffer.alloc(40_000_000)), 40_000_000).length,
+      refusal(frame, text.length - 1),
+      refusal(frame.fill(7, 100, 200), text.length),
+    );`;
+  const [node, ...before] = oldestNodeCommand();
+  const { output } = await runProgram(node, [...before, "--input-type=module", "--eval", script]);
+  assert.equal(output, "true true 0 40000000 bomb corrupt");
 });

@@ -70,19 +70,21 @@ async function overviewMoves({ page, bytes }: WatchedPage, url: string): Promise
   assert(sent > 10_000 && sent < 150_000, `the page took ${sent} bytes`);
 }
 
+/** 17 of the sample traffic, 3 of revenue, 12 of the topics that its program makes, and 1 of _schemas. */
+const PARTITIONS = 33;
+
 async function brokersShowWhoLeads({ page }: WatchedPage): Promise<void> {
   await go(page, "#/brokers");
   for (const id of [1, 2, 3]) await page.getByRole("article", { name: `Broker ${id}` }).waitFor();
   await shows(page, "article", "Active controller");
   assert.equal(await page.locator(".rack h2").first().innerText(), "rack-a");
-  // 6 partitions of orders, 3 of payments, 8 of sensor-readings.
-  await becomes(() => page.locator(".map .gate.leader").count(), 17);
-  await becomes(() => page.locator(".map .gate").count(), 3 * 17);
+  await becomes(() => page.locator(".map .gate.leader").count(), PARTITIONS);
+  await becomes(() => page.locator(".map .gate").count(), 3 * PARTITIONS);
   // Other places count the same partitions.
   const leads = () => page.locator(".broker-figures div:first-child dd").allInnerTexts();
-  await becomes(async () => (await leads()).reduce((sum, text) => sum + parseInt(text), 0), 17);
+  await becomes(async () => (await leads()).reduce((sum, text) => sum + parseInt(text), 0), PARTITIONS);
   await go(page, "#/");
-  await shows(page, ".page-head", /17 partitions and \d+ internal/);
+  await shows(page, ".page-head", new RegExp(`${PARTITIONS} partitions and \\d+ internal`));
 }
 
 async function topicsCanBeMadeFilledAndChanged({ page, complaints }: WatchedPage): Promise<void> {
@@ -356,7 +358,7 @@ async function failuresAreSeen({ page }: WatchedPage): Promise<void> {
     Number(id),
     { timeout: MOVES_WITHIN_MS },
   );
-  await becomes(() => page.locator(".map .gate.leader").count(), 17);
+  await becomes(() => page.locator(".map .gate.leader").count(), PARTITIONS);
   await act(page, id, "Start");
   await shows(page, ".side footer", "All well");
   await shows(page, `article[aria-label="Node ${id}"]`, "Serves");

@@ -4,6 +4,7 @@
  */
 
 import * as zlib from "node:zlib";
+import { messageOf } from "../../core/errors.ts";
 import type { Loop } from "../../core/runner.ts";
 import { bomb, corrupt, DecompressError } from "./errors.ts";
 import { findFrame, need } from "./frames.ts";
@@ -14,12 +15,23 @@ import { asUint8Array, decompressThrough, IN_PIECES, runZlib, sendThrough } from
 const MAGIC = 0xfd2fb528;
 const RLE_BLOCK = 1;
 const RESERVED_BLOCK = 3;
+const MAX_BLOCK_BYTES = 131_072;
 
 /** Node has zstd from 22.15 on; Deno and Bun have it. */
 const hasZstd = typeof zlib.zstdDecompressSync === "function";
 
-function requireZstd(): void {
-  if (hasZstd) return;
+/** What the package gives to an older Node. It works on whole frames, so large ones take one long step. */
+interface SpareZstd {
+  compress(bytes: Uint8Array, level: number): Uint8Array<ArrayBuffer>;
+  /** Null when the content has more than `capacity` bytes. Throws for a corrupt frame. */
+  decompress(frame: Uint8Array, capacity: number): Uint8Array<ArrayBuffer> | null;
+}
+
+const spareKey = Symbol.for("sluice.spareZstd");
+
+function spareZstd(): SpareZstd {
+  const { [spareKey]: spare } = globalThis as { readonly [spareKey]?: SpareZstd };
+  if (spare !== undefined) return spare;
   throw new DecompressError(
     "unsupported",
     "zstd: this runtime's node:zlib has none; use Deno, Bun or Node 22.15+",
@@ -30,6 +42,7 @@ interface Frame {
   readonly bytes: Uint8Array;
   /** The content size in the frame header; null when it has none. */
   readonly contentBytes: number | null;
+  readonly blockCount: number;
 }
 
 /** Finds the end of the frame whose magic is at `frameAt`. */
@@ -45,8 +58,8 @@ function frameAt(bytes: Uint8Array, frameAt: number): Frame {
   need("zstd", bytes, at, sizeBytes, "a frame header");
   const contentBytes = readContentBytes(bytes, at, sizeBytes);
   at += sizeBytes;
-  let isLast = false;
-  while (!isLast) {
+  let blockCount = 0;
+  for (let isLast = false; !isLast; blockCount++) {
     need("zstd", bytes, at, 3, "a block header");
     const header = bytes[at]! | (bytes[at + 1]! << 8) | (bytes[at + 2]! << 16);
     const type = (header >>> 1) & 3;
@@ -60,7 +73,7 @@ function frameAt(bytes: Uint8Array, frameAt: number): Frame {
     need("zstd", bytes, at, 4, "a checksum");
     at += 4;
   }
-  return { bytes: bytes.subarray(frameAt, at), contentBytes };
+  return { bytes: bytes.subarray(frameAt, at), contentBytes, blockCount };
 }
 
 function readContentBytes(bytes: Uint8Array, at: number, sizeBytes: number): number | null {
@@ -80,7 +93,6 @@ function readContentBytes(bytes: Uint8Array, at: number, sizeBytes: number): num
 
 /** Decompresses all frames in `bytes`. Throws DecompressError. */
 export function zstdDecompress(bytes: Uint8Array, maxOutputBytes: number): Uint8Array<ArrayBuffer> {
-  requireZstd();
   let output: Output | undefined;
   for (const frame of framesOf(bytes)) {
     const room = maxOutputBytes - (output?.length ?? 0);
@@ -89,7 +101,7 @@ export function zstdDecompress(bytes: Uint8Array, maxOutputBytes: number): Uint8
     // Nearly always there is one frame, whose output needs no copy.
     if (frame.bytes.length === bytes.length) return content;
     output ??= new Output("zstd", maxOutputBytes);
-    output.append(content, 0, content.length);
+    appendAll(output, content);
   }
   return output?.bytes() ?? new Uint8Array(0);
 }
@@ -100,7 +112,7 @@ export async function zstdDecompressInSlices(
   output: Output,
   loop: Loop,
 ): Promise<void> {
-  requireZstd();
+  if (!hasZstd) return appendAll(output, zstdDecompress(bytes, output.room));
   for (const { bytes: frame, contentBytes } of framesOf(bytes)) {
     if (contentBytes !== null && contentBytes > output.room) throw bomb("zstd", output.maxBytes);
     const startedAt = output.length;
@@ -121,12 +133,33 @@ function* framesOf(bytes: Uint8Array): Generator<Frame> {
   } while (at < bytes.length);
 }
 
-function decompressFrame({ bytes, contentBytes }: Frame, room: number): Uint8Array<ArrayBuffer> {
-  const content = runZlib(
-    "zstd",
-    room,
-    (maxOutputLength) => zlib.zstdDecompressSync(bytes, { maxOutputLength }),
-  );
+function decompressBySpare(
+  { bytes, contentBytes, blockCount }: Frame,
+  room: number,
+): Uint8Array<ArrayBuffer> {
+  const spare = spareZstd();
+  const capacity = Math.min(room, contentBytes ?? Infinity, blockCount * MAX_BLOCK_BYTES);
+  let content: Uint8Array<ArrayBuffer> | null;
+  try {
+    content = spare.decompress(bytes, capacity);
+  } catch (error) {
+    throw corrupt("zstd", messageOf(error));
+  }
+  if (content !== null) return content;
+  throw capacity === room
+    ? bomb("zstd", room)
+    : corrupt("zstd", `more than the ${capacity} bytes of its frame`);
+}
+
+function appendAll(output: Output, bytes: Uint8Array): void {
+  output.append(bytes, 0, bytes.length);
+}
+
+function decompressFrame(frame: Frame, room: number): Uint8Array<ArrayBuffer> {
+  const { bytes, contentBytes } = frame;
+  const content = hasZstd
+    ? runZlib("zstd", room, (maxOutputLength) => zlib.zstdDecompressSync(bytes, { maxOutputLength }))
+    : decompressBySpare(frame, room);
   checkContent(contentBytes, content.length);
   return content;
 }
@@ -138,7 +171,7 @@ function checkContent(saidBytes: number | null, bytes: number): void {
 
 /** `level` is -131072 to 22. */
 export function zstdCompress(bytes: Uint8Array, level: number): Uint8Array<ArrayBuffer> {
-  requireZstd();
+  if (!hasZstd) return spareZstd().compress(bytes, level);
   return asUint8Array(zlib.zstdCompressSync(bytes, optionsFor(bytes, level)));
 }
 
@@ -148,7 +181,7 @@ export async function zstdCompressInSlices(
   level: number,
   to: { readonly output: Output; readonly loop: Loop },
 ): Promise<void> {
-  requireZstd();
+  if (!hasZstd) return appendAll(to.output, zstdCompress(bytes, level));
   await sendThrough(zlib.createZstdCompress(optionsFor(bytes, level)), bytes, to);
 }
 
