@@ -318,10 +318,10 @@ export class PartitionLog {
     this.#hooks.onDamaged();
   }
 
-  /** Notes that a placeholder has taken these offsets. They are reported until an operator accepts the loss. */
+  /** Notes that the records at these offsets are given up. They are reported until an operator accepts the loss. */
   noteLost(range: OffsetRange): void {
     const { isLossAccepted } = this.integrity;
-    if (!isLossAccepted) this.integrity.add({ from: range.from, to: range.to, kind: "lost" });
+    this.integrity.add({ from: range.from, to: range.to, kind: isLossAccepted ? "accepted" : "lost" });
     const why = isLossAccepted ? "an operator has accepted the loss" : "no replica has a copy";
     const message = `log ${this.name} has lost ${rangeText(range)}, which readers pass over: ${why}`;
     this.context.report({ kind: "lost", log: this.name, message });
@@ -360,6 +360,11 @@ export class PartitionLog {
   /** Records the leader epoch of batches that a repair has found. */
   correctEpoch(batches: OffsetRange & { readonly epoch: number }): void {
     this.#parts.epochs.correct(batches);
+  }
+
+  /** Forgets which leader epochs wrote the records below `offset`, because the batches there contradict them. */
+  forgetEpochsBefore(offset: number): void {
+    this.#parts.epochs.truncateFromStart(offset);
   }
 
   /** Ends a repair that has left no range unreadable. Nothing may be appended until it resolves. */
@@ -423,7 +428,9 @@ export class PartitionLog {
   /** Takes over the configuration, the owner and the reported losses of an earlier log of the same partition. */
   takePlaceOf(log: PartitionLog): void {
     this.config = log.config;
-    for (const range of log.integrity.ranges) if (range.kind === "lost") this.integrity.add(range);
+    for (const range of log.integrity.within({ from: 0, to: Infinity }, "lost", "accepted")) {
+      this.integrity.add(range);
+    }
     const { onDamaged, onExpired, onOffline } = log.#hooks;
     this.listen({ onDamaged, onExpired, onOffline });
   }

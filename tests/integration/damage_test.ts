@@ -102,6 +102,18 @@ Deno.test("damage: without a copy the offsets are named everywhere until an oper
   assert.equal(again.code, 0, again.stdout);
 });
 
+Deno.test("damage: the scrubber finds a flipped bit that nobody reads", async () => {
+  await using broker = await startBroker({ http: "127.0.0.1:0", configs: { "log.scrub.interval.ms": 500 } });
+  await fill(broker, ["t"]);
+  flipBit(segments(broker, "t")[2]!, 2);
+  await eventually(async () => {
+    const { metrics } = await reportsOf(broker);
+    assert.match(metrics, /first_offset="80",last_offset="89",state="lost"/);
+    assert.match(metrics, /^sluice_broker_damaged_replicas 1$/m);
+    assert.match(metrics, /^sluice_broker_scrubbed_bytes_total [1-9]/m);
+  });
+});
+
 Deno.test("damage: a segment that is put back from a backup ends its report", async () => {
   await using broker = await startBroker();
   await fill(broker, ["t"]);

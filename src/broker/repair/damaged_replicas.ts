@@ -8,7 +8,7 @@
 import type { NodeId } from "../../core/ids.ts";
 import { LimitedRuns } from "../../core/limited_runs.ts";
 import type { Logger } from "../../core/logger.ts";
-import { isUnreadable, type OffsetRange } from "../../log/damage/integrity.ts";
+import { isReported, isUnreadable, type OffsetRange } from "../../log/damage/integrity.ts";
 import { repairSegments } from "../../log/damage/segment_repair.ts";
 import type { LogManager } from "../../log/log_manager.ts";
 import type { PartitionLog } from "../../log/partition_log.ts";
@@ -165,7 +165,8 @@ export class DamagedReplicas {
 
   async #repair(partition: Partition): Promise<void> {
     const { log } = partition;
-    await repairSegments(log, (range) => findCopy(this.#parts.others, partition, range));
+    const isAlone = partition.state.replicas.length === 1;
+    await repairSegments(log, (range) => findCopy(this.#parts.others, partition, range), { isAlone });
     if (partition.isLeader && partition.tier !== null) leaveToStore(log);
     const isReadable = () =>
       !log.isBusy && log.integrity.needsRepair && !log.integrity.ranges.some(isUnreadable);
@@ -201,7 +202,7 @@ function leaveToStore(log: PartitionLog): void {
 
 /** The offsets that a log lacks, ascending. */
 export function missingRecords({ integrity, isShort, logEndOffset }: PartitionLog): MissingRecords[] {
-  const inside = integrity.ranges.filter(({ kind }) => kind !== "repaired")
+  const inside = integrity.ranges.filter(isReported)
     .map(({ kind, from, to }) => ({ from, to, isLost: kind === "lost" }));
   return isShort ? [...inside, { from: logEndOffset, to: integrity.expectedEnd, isLost: false }] : inside;
 }

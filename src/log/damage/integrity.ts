@@ -20,6 +20,8 @@ export const DAMAGE_KINDS = [
   "repaired",
   /** No replica has these records. Readers pass over them; they are reported until an operator accepts the loss. */
   "lost",
+  /** The same after that. */
+  "accepted",
 ] as const;
 
 export type DamageKind = (typeof DAMAGE_KINDS)[number];
@@ -48,7 +50,12 @@ export function rangeText({ from, to }: OffsetRange): string {
 
 /** Whether reads of these offsets are refused. */
 export function isUnreadable({ kind }: DamagedRange): boolean {
-  return kind !== "repaired" && kind !== "lost";
+  return kind === "suspect" || kind === "shortened" || kind === "missing";
+}
+
+/** Whether operators are told of a range. */
+export function isReported(range: DamagedRange): boolean {
+  return isUnreadable(range) || range.kind === "lost";
 }
 
 export class LogIntegrity implements SavedDamage {
@@ -75,7 +82,8 @@ export class LogIntegrity implements SavedDamage {
 
   /** Whether a repair has work to do inside the log. */
   get needsRepair(): boolean {
-    return this.#ranges.length > 0 && this.#ranges.some(({ kind }) => kind !== "lost");
+    return this.#ranges.length > 0 &&
+      this.#ranges.some((range) => isUnreadable(range) || range.kind === "repaired");
   }
 
   /** The first range that cannot be read and ends behind `offset`. */
@@ -86,6 +94,11 @@ export class LogIntegrity implements SavedDamage {
   /** The ranges of these kinds that overlap `span`. */
   within(span: OffsetRange, ...kinds: readonly DamageKind[]): DamagedRange[] {
     return this.#ranges.filter((range) => kinds.includes(range.kind) && overlaps(range, span));
+  }
+
+  /** Whether records within `span` were given up, so that a gap there is no news. */
+  hasGivenUp(span: OffsetRange): boolean {
+    return this.#ranges.length > 0 && this.within(span, "lost", "accepted").length > 0;
   }
 
   /** Adds a range. Missing and lost ranges are joined with their neighbours of the same kind. */
@@ -122,6 +135,7 @@ export class LogIntegrity implements SavedDamage {
 
   /** The records below `offset` were deleted, so they need no repair. */
   onDeleted(offset: number): void {
+    this.remove({ from: 0, to: offset }, "accepted");
     for (const range of this.#ranges) {
       if (!isUnreadable(range) || range.to > offset) continue;
       this.remove(range, range.kind);
@@ -129,9 +143,11 @@ export class LogIntegrity implements SavedDamage {
     }
   }
 
-  /** Forgets the lost ranges, and lets the repair give up the missing ones when no live replica has them. */
+  /** Ends the reports of lost ranges, and lets the repair give up the missing ones when no live replica has them. */
   acceptLoss(): void {
-    this.remove({ from: 0, to: Infinity }, "lost");
+    this.#ranges = this.#ranges.map((range) =>
+      range.kind === "lost" ? { ...range, kind: "accepted" } : range
+    );
     this.isLossAccepted = this.needsRepair || this.expectedEnd > 0;
   }
 }

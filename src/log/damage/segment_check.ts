@@ -8,6 +8,9 @@ import type { Segment } from "../segment.ts";
 import { type OffsetRange, rangeText } from "./integrity.ts";
 import { isPlaceholder } from "./placeholder.ts";
 
+/** The fault of batches whose checksums hold, in a place where other offsets are missing. */
+export const WRONG_OFFSET = "a wrong offset";
+
 /** A place between two sound batches, or at an end of the segment, where offsets or batches are not in order. */
 export interface Gap extends OffsetRange {
   /** The bytes in this place. */
@@ -57,7 +60,10 @@ export function* checkSegment(
   let lastCrc = 0;
   let fault: string | null = null;
   const endGap = (to: number, endPosition: number) => {
-    if (misplaced.mayFill({ from, to })) fault ??= "a wrong offset";
+    if (misplaced.mayFill({ from, to })) {
+      if (log.integrity.hasGivenUp({ from, to })) placeholders.push({ from, to });
+      else fault ??= WRONG_OFFSET;
+    }
     // Batches that only repeat offsets (KAFKA-3919) hide no records, and stay where they are.
     if (fault !== null) gaps.push({ from, to, position, endPosition, fault });
     else if (from < to && isWanted({ from, to })) {

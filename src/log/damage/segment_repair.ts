@@ -16,7 +16,7 @@ import { rebuildIndexes } from "../recovery/segment_rebuild.ts";
 import { Segment } from "../segment.ts";
 import { type OffsetRange, overlaps, rangeText } from "./integrity.ts";
 import { placeholderFor } from "./placeholder.ts";
-import { checkSegment, type Gap, type OddEpoch } from "./segment_check.ts";
+import { checkSegment, type Gap, type OddEpoch, WRONG_OFFSET } from "./segment_check.ts";
 
 /** The answer for the first offsets of a range, up to `to`. */
 export type Copy =
@@ -30,6 +30,12 @@ export type Copy =
 /** Looks for copies of the batches in a range. */
 export type CopySource = (range: OffsetRange) => Promise<Copy>;
 
+interface RepairOptions {
+  readonly source: CopySource;
+  /** True for the only replica: no follower reads its leader epochs, so its batches stay as they are. */
+  readonly isAlone?: boolean;
+}
+
 const COPY_BYTES = 1024 * 1024;
 /** More unsynced data would delay the syncs of other logs. */
 const UNSYNCED_BYTES = 8 * COPY_BYTES;
@@ -38,7 +44,11 @@ const UNSYNCED_BYTES = 8 * COPY_BYTES;
  * Goes once through the segments with unreadable ranges. Resolves early when the log is truncated or closed. Throws
  * DiskError.
  */
-export async function repairSegments(log: PartitionLog, source: CopySource): Promise<void> {
+export async function repairSegments(
+  log: PartitionLog,
+  source: CopySource,
+  { isAlone = false }: Pick<RepairOptions, "isAlone"> = {},
+): Promise<void> {
   const { integrity, segments } = log;
   let offset = segments.first.baseOffset;
   for (let range; !log.isBusy && (range = integrity.unreadableFrom(offset)) !== undefined;) {
@@ -53,7 +63,7 @@ export async function repairSegments(log: PartitionLog, source: CopySource): Pro
     // The files of a segment that is replaced must be complete.
     await log.flusher.idle();
     if (!segment.sealed || segment.indexPins > 0) return;
-    await log.rewrite(() => new SegmentRepair(log, segment, source).run());
+    await log.rewrite(() => new SegmentRepair(log, segment, { source, isAlone }).run());
   }
 }
 
@@ -80,6 +90,7 @@ class SegmentRepair {
   readonly #log: PartitionLog;
   readonly #old: Segment;
   readonly #source: CopySource;
+  readonly #isAlone: boolean;
   readonly #span: OffsetRange;
   readonly #truncations: number;
   /** The ranges that have got their batches or a placeholder. */
@@ -88,7 +99,8 @@ class SegmentRepair {
   readonly #epochs: (OffsetRange & { readonly epoch: number })[] = [];
   #unsyncedBytes = 0;
 
-  constructor(log: PartitionLog, segment: Segment, source: CopySource) {
+  constructor(log: PartitionLog, segment: Segment, { source, isAlone = false }: RepairOptions) {
+    this.#isAlone = isAlone;
     this.#log = log;
     this.#old = segment;
     this.#source = source;
@@ -104,8 +116,11 @@ class SegmentRepair {
     if (!this.#isWanted || !this.#old.sealed) return;
     const work = { loop: this.#log.context, what: "log: repair", isStopped: () => !this.#isWanted };
     try {
-      const gaps = await runSteps(this.#check(), work);
-      const hasWork = gaps.some(({ fault }) => fault !== null) ||
+      const gaps: Gap[] = [];
+      for (const gap of await runSteps(this.#check(), work)) {
+        if (!await this.#staysInPlace(gap)) gaps.push(gap);
+      }
+      const hasWork = gaps.some(({ fault }) => fault !== null && fault !== WRONG_OFFSET) ||
         await hasNews(this.#source, missingIn(this.#log, this.#span));
       if (!hasWork || !this.#isWanted) return;
       const { context, directory } = this.#log;
@@ -125,6 +140,16 @@ class SegmentRepair {
     } catch (error) {
       if (!(error instanceof Stopped)) throw error;
     }
+  }
+
+  /** Batches whose checksums hold are replaced by copies only. Without any, readers pass over them. */
+  async #staysInPlace({ from, to, fault }: Gap): Promise<boolean> {
+    if (fault !== WRONG_OFFSET) return false;
+    const copy = await this.#source({ from, to });
+    if (copy.kind !== "lost" || copy.to < to || !this.#isWanted) return false;
+    this.#log.integrity.remove({ from, to }, "missing");
+    this.#log.noteLost({ from, to });
+    return true;
   }
 
   /** Finds the damage, and narrows the suspect ranges to it. Returns the gaps that need batches. */
@@ -168,6 +193,7 @@ class SegmentRepair {
     const log = this.#log;
     log.integrity.repairs++;
     if (odd.batches > 1) return log.correctEpoch(odd);
+    if (this.#isAlone) return log.forgetEpochsBefore(odd.to);
     const epoch = log.epochs.epochAt(odd.to - 1);
     yield this.#old.withFile(async (file) => {
       const header = new Uint8Array(BATCH_HEADER_BYTES);

@@ -5,7 +5,7 @@ import { type Disk, DiskError } from "../../platform/disk.ts";
 import type { BatchView } from "../../records/batch.ts";
 import { readControlKey } from "../../records/control_record.ts";
 import { recordsOf } from "../../records/record.ts";
-import { rangeText } from "../damage/integrity.ts";
+import { isReported, rangeText } from "../damage/integrity.ts";
 import { decodeHoldings } from "../damage/inventory.ts";
 import { checkInventory, type FoundFiles } from "../damage/inventory_check.ts";
 import {
@@ -138,7 +138,7 @@ function compareInventory(
   report.attempt(path, () => {
     const holdings = decodeHoldings(disk.readFile(path));
     for (const range of holdings.ranges) {
-      if (range.kind !== "repaired") {
+      if (isReported(range)) {
         report.damage(directory, `its broker has marked ${rangeText(range)} as ${range.kind}`);
       }
     }

@@ -131,7 +131,8 @@ async function readFromSegment(
     readSegment(segment, { ...options, index }, {
       endOffset: log.endOf(segment),
       epochs: options.checkEpochs === true ? log.epochs : null,
-      readsPastGaps: log.readsPastGaps,
+      readsPastGaps: log.readsPastGaps ||
+        log.integrity.hasGivenUp({ from: segment.baseOffset, to: log.endOf(segment) }),
     });
   const bytes = await read(await log.segments.ensureIndexes(segment, indexIntervalBytes));
   if (bytes instanceof SegmentDamage && segment.deleted) {
