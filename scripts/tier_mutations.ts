@@ -27,7 +27,7 @@ const bugs: readonly Mutation[] = [
     in: "PartitionTier.#load",
     find: "if (!this.#isLoaded) this.#requireWhole();",
     replace: "",
-    kinds: ["kill", "kill-leader", "store-lists-late", "missing-objects"],
+    exactly: ["kill-leader", "store-lists-late", "missing-objects"],
   },
   {
     name: "tiers: count the objects of another history",

@@ -1,4 +1,4 @@
-/** Where a node's remote storage was, so that it notices when it is told another place, or none; and its terms. */
+/** Where a node's remote storage was, so that it notices when it is told another place, or none; and its history. */
 
 import { encodeUtf8, textOf } from "../core/bytes.ts";
 import { isSameList } from "../core/lists.ts";
@@ -10,6 +10,8 @@ export class StoreNote {
   readonly path: string;
   readonly #disk: Disk;
   readonly #termsPath: string;
+  readonly #directory: string;
+  #writtenFrom: string;
   #url: string | null;
   #terms: readonly string[];
 
@@ -20,7 +22,10 @@ export class StoreNote {
     this.#termsPath = join(directory, ".sluice_remote_terms");
     const read = (path: string) => disk.exists(path) ? textOf(disk.readFile(path)) : null;
     this.#url = read(this.path);
-    this.#terms = read(this.#termsPath)?.split("\n").filter(isTerm) ?? [];
+    this.#directory = encodeURI(directory);
+    const [from = this.#directory, ...terms] = read(this.#termsPath)?.split(/\r?\n/) ?? [];
+    this.#writtenFrom = from;
+    this.#terms = terms.filter(isTerm);
   }
 
   /** Null for a node that has not used remote storage. */
@@ -33,11 +38,21 @@ export class StoreNote {
     return this.#terms;
   }
 
-  /** Throws `DiskError`. */
-  async writeTerms(terms: readonly string[]): Promise<void> {
-    if (isSameList(terms, this.#terms)) return;
-    await this.#disk.writeFileAtomic(this.#termsPath, encodeUtf8(terms.join("\n")));
+  /** Whether the node last wrote to its store from another directory. Then this one may be a copy. */
+  get isElsewhere(): boolean {
+    return this.#writtenFrom !== this.#directory;
+  }
+
+  /** With `hasWritten`, this directory is the node's own from now on. Throws `DiskError`. */
+  async writeTerms(
+    terms: readonly string[],
+    { hasWritten }: { readonly hasWritten: boolean },
+  ): Promise<void> {
+    const from = hasWritten ? this.#directory : this.#writtenFrom;
+    if (isSameList(terms, this.#terms) && from === this.#writtenFrom) return;
+    await this.#disk.writeFileAtomic(this.#termsPath, encodeUtf8([from, ...terms].join("\n")));
     this.#terms = terms;
+    this.#writtenFrom = from;
   }
 
   /** Resolves when the note survives a crash. */

@@ -122,6 +122,19 @@ Deno.test("history: a restored node keeps its new records, and the original can 
   ]);
 });
 
+Deno.test("history: a copy that is tried while its original is stopped removes nothing", async () => {
+  const { folder, directory } = await stoppedNode();
+  {
+    await using trial = await run(folder, copyOf(directory));
+    await trial.write("trial", 3);
+    await deleteBelow(trial.client, place.topic, 50);
+    await eventually(() => assert.equal(storedFiles(folder, ".log").length, 2));
+  }
+  await using original = await run(folder, directory);
+  await original.at(EARLIEST, 0);
+  assert.deepEqual(await readTiered(original.client, place, 0), filled(0, 30));
+});
+
 Deno.test("history: a snapshot of a running node does not get what that stored later in the same term", async () => {
   const [folder, directory] = [temporaryDirectory(), temporaryDirectory()];
   let snapshot = "";
@@ -219,7 +232,7 @@ Deno.test("history: stored records stay when only the metadata log goes back, as
     await using node = await run(folder, directory);
     await node.write("", 3);
     const terms = () => Deno.readTextFileSync(`${directory}/.sluice_remote_terms`).split("\n");
-    await eventually(() => assert.equal(terms().length, 2));
+    await eventually(() => assert.equal(terms().length, 3));
   }
   Deno.removeSync(metadata, { recursive: true });
   cpSync(earlier, metadata, { recursive: true });

@@ -49,6 +49,7 @@ export class ClusterStore {
     });
     this.store = new WriterStore({
       ...{ store: this.#marked, clusterId, platform, logger },
+      isCopy: parts.note.isElsewhere,
       history: () => this.#history,
       isInTouch: () => this.isInTouch,
       renewalMs: () => this.#renewalMs,
@@ -128,9 +129,10 @@ export class ClusterStore {
   async #check(): Promise<void> {
     const { note, logger } = this.#parts;
     try {
-      await note.writeTerms(this.#history.terms);
+      await note.writeTerms(this.#history.terms, { hasWritten: false });
       await this.store.check();
       await this.store.confirm();
+      await note.writeTerms(this.#history.terms, { hasWritten: true });
       if (this.#reason !== null) logger.info("this node writes to remote storage again");
       this.#reason = null;
     } catch (error) {

@@ -19,6 +19,8 @@ export interface WriterStoreParts {
   readonly clusterId: string;
   readonly platform: Pick<Platform, "clock" | "random">;
   readonly logger: Logger;
+  /** Whether the node starts from another directory than before. Its original may come back then. */
+  readonly isCopy: boolean;
   readonly history: () => History;
   /** True while this node's metadata are certainly recent. */
   readonly isInTouch: () => boolean;
@@ -183,7 +185,8 @@ export class WriterStore extends StoreLayer implements StoreRights {
     }
     const term = lastTermOf(claim);
     const later = history.terms.slice(history.terms.indexOf(term) + 1);
-    const isAncestor = history.has(term) && !later.some(isRecovery);
+    const isCopy = later.some(isRecovery) || this.#parts.isCopy && this.#claimedTerm === NO_TERM;
+    const isAncestor = history.has(term) && !isCopy;
     const { takeover } = claim;
     if (isAncestor && claim.state === "released") return { state: "firm", takeover };
     if (isAncestor && numberOfTerm(term) >= numberOfTerm(this.#claimedTerm)) {

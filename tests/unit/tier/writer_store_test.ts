@@ -21,7 +21,13 @@ function world() {
   const start = (terms: readonly string[]) => {
     const node = { history: new History(terms) };
     const writer = new WriterStore({
-      ...{ store, clusterId: "one", platform: { clock: time.clock, random }, logger: silentLogger },
+      ...{
+        store,
+        clusterId: "one",
+        isCopy: false,
+        platform: { clock: time.clock, random },
+        logger: silentLogger,
+      },
       ...{
         history: () => node.history,
         isInTouch: () => true,
