@@ -27,7 +27,7 @@ const bugs: readonly Mutation[] = [
     in: "PartitionTier.#load",
     find: "if (!this.#isLoaded) this.#requireWhole();",
     replace: "",
-    exactly: ["kill-leader", "store-lists-late", "missing-objects"],
+    exactly: ["missing-objects"],
   },
   {
     name: "tiers: count the objects of another history",

@@ -123,7 +123,7 @@ export class FaultInjector {
     "restored-node": (node, prng) => this.#ofCopies.restoreNode(node, prng),
     "restored-cluster": (_, prng) => this.#ofCopies.restoreCluster(prng),
     "other-history": (_, prng) => this.#ofCopies.addOtherHistory(prng),
-    "missing-objects": (_, prng) => loseObjects(this.#cluster, prng),
+    "missing-objects": (_, prng) => loseObjects(this.#cluster, this, prng),
     "bit-rot": (node, prng) => this.#ofFiles.flipBit(node, prng),
     "lost-file": (node, prng) => this.#ofFiles.loseFile(node, prng),
     "rivals": (_, prng) => this.#ofMessages.rivals(prng),

@@ -16,11 +16,15 @@ import { SEGMENT_PARTS } from "../../tier/partition_objects.ts";
 import type { SimCluster } from "../cluster/sim_cluster.ts";
 import type { Bucket } from "../store/bucket.ts";
 import { tieredPartitions } from "../store/stranger_segments.ts";
+import type { FaultInjector } from "./fault_injector.ts";
 
 /** The objects that can be built again. */
 const LOSSES = [[INDEXES], [MANIFEST], [INDEXES, MANIFEST]] as const;
 
-export function loseObjects(cluster: SimCluster, prng: Prng): void {
+/** Shorter than a new leader waits for a listing, in microseconds. */
+const UNLISTED_US = 5_000_000;
+
+export function loseObjects(cluster: SimCluster, injector: FaultInjector, prng: Prng): void {
   const { bucket, newestImage: image } = cluster;
   const partitions = tieredPartitions(cluster);
   if (bucket === null || image === null || partitions.length === 0) return;
@@ -34,6 +38,17 @@ export function loseObjects(cluster: SimCluster, prng: Prng): void {
     .filter((key) => SEGMENT_PARTS.every((part) => bucket.objects.has(key + part)))
     .sort();
   if (segments.length === 0) return;
+  const leader = cluster.node(cluster.partition(partition.topicId, partition.index)?.leader ?? -1);
+  const isLoaded = leader?.partitions.some((one) =>
+    partitionPrefix(one) === prefix && one.tier?.isLoaded === true
+  );
+  if (isLoaded === true && cluster.mayEnd(leader!, "process") && prng.chance(0.15)) {
+    // The next leader finds no summary, and at first no trace of the oldest segment.
+    injector.crash(leader!, "process", prng);
+    bucket.remove(prefix + SUMMARY);
+    for (const part of SEGMENT_PARTS) bucket.unlist(segments[0]! + part, UNLISTED_US);
+    return;
+  }
   // A disk gives a segment up only after it has asked the store for it.
   const onDisks = segments.filter((key) =>
     !bucket.asked.has(key + LOG) &&

@@ -119,6 +119,11 @@ export class Bucket {
     this.objects.set(key, { bytes, storedMs: BEGINNING_MS, listedFromUs: 0 });
   }
 
+  /** Leaves an object out of the listings for a while. */
+  unlist(key: string, forUs: number): void {
+    this.objects.set(key, { ...this.objects.get(key)!, listedFromUs: this.#scheduler.nowUs + forUs });
+  }
+
   remove(key: string): void {
     if (this.objects.delete(key)) this.removals++;
   }
