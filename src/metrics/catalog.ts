@@ -324,10 +324,6 @@ export const partitionMetrics = labelled<PartitionSample>(["topic", "partition"]
     help: "Whether remote storage did not do what was last asked of it; the log says why.",
     read: ({ remote }) => remote && remote.failure !== null,
   }),
-  gauge("sluice_partition_remote_missing_offsets", {
-    help: "How many offsets are neither in remote storage nor on the disk, although nobody has deleted them.",
-    read: ({ remote }) => remote && remote.missingOffsets,
-  }),
   gauge("sluice_partition_remote_segments", {
     help: "How many segments of the partition are in remote storage.",
     read: ({ remote }) => remote && remote.segments,

@@ -81,8 +81,6 @@ export interface RemoteSample {
   /** Of closed segments that are not copied yet. */
   readonly copyLagBytes: number;
   readonly copyLagSegments: number;
-  /** The offsets that neither the store nor the disk has, although nobody has deleted them. */
-  readonly missingOffsets: number;
   /** Why the last attempt to copy or remove something failed; null when it did not. */
   readonly failure: string | null;
   /** Segments that were copied, and attempts that failed. */

@@ -203,7 +203,6 @@ export class PartitionTier {
       segments: this.#inForce.length,
       copyLagBytes: sum(closed.map(({ sizeBytes }) => sizeBytes)),
       copyLagSegments: closed.length,
-      missingOffsets: sum(this.missing.map(({ from, to }) => to - from)),
       failure: this.#failure ?? this.#describeDamage() ?? this.#release.failure,
       ...this.#copies,
       ...this.reads.counts,
@@ -455,6 +454,7 @@ export class PartitionTier {
 
   /** Goes on without the missing records, for this leader and all later ones. Throws StoreError. */
   async acceptLoss(): Promise<void> {
+    if (this.missing.length === 0) return;
     await this.#whenReconciled();
     for (const range of this.missing) {
       // Such batches only wait for their manifest.

@@ -10,6 +10,7 @@ import { ErrorCode } from "../../protocol/error_codes.ts";
 import { alterReplicaLogDirs } from "../../protocol/messages/34_alter_replica_log_dirs.ts";
 import { ClusterRight } from "../../security/acl/rights.ts";
 import { type Handler, handler } from "../../server/registry.ts";
+import { StoreError } from "../../tier/object_store.ts";
 import type { BrokerContext } from "../context.ts";
 
 export function alterReplicaLogDirsHandler(broker: BrokerContext): Handler {
@@ -44,9 +45,10 @@ async function acceptLoss(
   if (partition === undefined) return ErrorCode.REPLICA_NOT_AVAILABLE;
   try {
     await damaged.acceptLoss(partition);
+    await partition.tier?.acceptLoss();
     return ErrorCode.NONE;
   } catch (error) {
-    if (!(error instanceof DiskError)) throw error;
+    if (!(error instanceof DiskError || error instanceof StoreError)) throw error;
     logger.error("could not record an accepted loss", { log: partition.log.name, reason: error.message });
     return ErrorCode.KAFKA_STORAGE_ERROR;
   }

@@ -18,7 +18,7 @@ import type { BrokerContext } from "../context.ts";
 import { isCordoned } from "../log_configs.ts";
 import type { FutureReplica } from "../log_moves.ts";
 import type { Partition } from "../partition.ts";
-import { missingRecords } from "../repair/damaged_replicas.ts";
+import { reportedMissing } from "../repair/damaged_replicas.ts";
 
 export function describeLogDirsHandler(broker: BrokerContext): Handler {
   return handler(describeLogDirs, function* (request) {
@@ -109,12 +109,17 @@ function remoteOf({ tier }: Partition) {
 }
 
 /** The segments of a replica. The active segment is never compacted and counts neither as clean nor as dirty. */
-function storageOf({ log }: Partition) {
+function storageOf(partition: Partition) {
+  const { log } = partition;
   const storage = {
     segmentCount: log.segments.list.length,
     logStartOffset: log.logStartOffset,
     logEndOffset: log.logEndOffset,
-    damage: missingRecords(log).map(({ from, to, isLost }) => ({ startOffset: from, endOffset: to, isLost })),
+    damage: reportedMissing(partition).map(({ from, to, isLost }) => ({
+      startOffset: from,
+      endOffset: to,
+      isLost,
+    })),
   };
   if (!log.config.cleanupCompact) return storage;
   let [cleanBytes, dirtyBytes] = [0, 0];

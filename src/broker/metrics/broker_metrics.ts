@@ -6,7 +6,7 @@ import type { GroupSummary } from "../../coordinator/group/group_shard.ts";
 import type { ProducerEntry } from "../../log/producers/producer_entry.ts";
 import type { BrokerContext } from "../context.ts";
 import type { Partition } from "../partition.ts";
-import { missingRecords } from "../repair/damaged_replicas.ts";
+import { reportedMissing } from "../repair/damaged_replicas.ts";
 import { EndOffsetHistory } from "./end_offset_history.ts";
 import { timestampBefore } from "./record_age.ts";
 import type {
@@ -159,7 +159,7 @@ export class BrokerMetrics {
       isAtMinIsr: isLeader && inSync === minInSync && state.replicas.length > minInSync,
       isReassigning: isLeader && state.addingReplicas.length + state.removingReplicas.length > 0,
       isOffline: log.offline !== null,
-      damage: missingRecords(log),
+      damage: reportedMissing(partition),
       replicas: state.replicas.length,
       inSync,
       leaderEpoch: partition.leaderEpoch,

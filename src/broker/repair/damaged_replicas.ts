@@ -206,3 +206,9 @@ export function missingRecords({ integrity, isShort, logEndOffset }: PartitionLo
     .map(({ kind, from, to }) => ({ from, to, isLost: kind === "lost" }));
   return isShort ? [...inside, { from: logEndOffset, to: integrity.expectedEnd, isLost: false }] : inside;
 }
+
+/** The same for reports: a leader also names the offsets that its remote storage has lost. */
+export function reportedMissing({ log, tier }: Partition): MissingRecords[] {
+  const local = missingRecords(log);
+  return tier === null ? local : [...tier.missing.map((range) => ({ ...range, isLost: true })), ...local];
+}

@@ -1,6 +1,6 @@
 /** The health checks of a node, run on request. */
 
-import { missingRecords } from "../../broker/repair/damaged_replicas.ts";
+import { reportedMissing } from "../../broker/repair/damaged_replicas.ts";
 import type { HealthCheck, HealthSource } from "../../http/health/source.ts";
 import { rangeText } from "../../log/damage/integrity.ts";
 import type { Clock } from "../../platform/platform.ts";
@@ -122,9 +122,9 @@ function logs({ broker }: ShownBroker): HealthCheck {
 
 /** The node serves what it has, so damage does not make it unready. */
 function records({ broker }: ShownBroker): HealthCheck {
-  const ranges = [...broker.partitions()].flatMap(({ log }) =>
-    missingRecords(log).map((range) =>
-      `${log.name} ${range.isLost ? "has lost" : "lacks"} ${rangeText(range)}`
+  const ranges = [...broker.partitions()].flatMap((partition) =>
+    reportedMissing(partition).map((range) =>
+      `${partition.log.name} ${range.isLost ? "has lost" : "lacks"} ${rangeText(range)}`
     )
   );
   const more = ranges.length > MAX_NAMED ? `; and ${ranges.length - MAX_NAMED} more` : "";

@@ -122,7 +122,7 @@ Deno.test("tier: missing batches are named and not passed over, and count again 
     const tier = leader();
     await sweep(tier);
     await sweep(tier);
-    assert.deepEqual([tier.startOffset, objects.size, tier.sample.missingOffsets], [0, left, 10]);
+    assert.deepEqual([tier.startOffset, objects.size, tier.missing.length], [0, left, 1]);
     assert.equal(
       tier.sample.failure,
       `offsets ${at * 10} to ${at * 10 + 9} of orders-0 are missing in remote storage`,
