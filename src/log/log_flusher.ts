@@ -41,7 +41,7 @@ interface Waiter {
 }
 
 /** The read-only view of a flusher, for all parts except the log itself. */
-export type FlushState = Readonly<Pick<LogFlusher, "idle" | "lastFlushMs">>;
+export type FlushState = Readonly<Pick<LogFlusher, "idle" | "lastFlushMs" | "unsavedSnapshot">>;
 
 export class LogFlusher {
   /** Everything below it survives a crash. */
@@ -223,6 +223,11 @@ export class LogFlusher {
     this.lastFlushMs = this.#context.clock.monotonicMs();
     if (offset > this.flushedOffset) this.flushedOffset = offset;
     this.#settle((waiter) => waiter.offset <= this.flushedOffset, true);
+  }
+
+  /** The producers at the end of a closed segment, while their snapshot waits for its file; otherwise null. */
+  unsavedSnapshot(endOffset: number): Uint8Array | null {
+    return this.#sealed.find((each) => each.endOffset === endOffset)?.snapshot ?? null;
   }
 
   /** Saves what belongs to the durable part of the log, then lets the recovery point follow. */

@@ -101,13 +101,16 @@ async function copyFiles(
 async function describe({ log, segment, id, brokerId, isEncoded }: SegmentCopy & { readonly id: Uuid }) {
   await log.segments.ensureIndexes(segment, log.config.indexIntervalBytes);
   const endOffset = log.endOf(segment);
-  const epochs = log.epochs.entries.filter(({ startOffset }) => startOffset < endOffset);
+  // Lost records have no epoch. They get the next known one.
+  const epochs = log.epochs.entries.filter(({ startOffset }, index) =>
+    startOffset < endOffset || index === 0
+  );
   const parts = {
     offset: segment.indexes!.offsets.encode(),
     timestamp: segment.indexes!.times.encode(),
-    producerSnapshot:
+    producerSnapshot: log.flusher.unsavedSnapshot(endOffset) ??
       readIfPresent(log.context.disk, offsetPath(log.directory, endOffset, SNAPSHOT_SUFFIX)) ??
-        new ProducerSnapshotWriter(0).toBytes(),
+      new ProducerSnapshotWriter(0).toBytes(),
     leaderEpoch: new LeaderEpochCache(epochs).encode(),
     // Also those whose markers come later: the next leader may have a log that begins before such a marker, and then
     // it does not know that records here belong to it.

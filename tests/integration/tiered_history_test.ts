@@ -215,13 +215,20 @@ Deno.test("history: a node that joins refuses a store without the cluster's mark
 });
 
 Deno.test("history: a partition whose only replica is lost goes on behind its stored records", async () => {
-  const { folder, directory } = await stoppedNode();
-  Deno.removeSync(`${directory}/orders-0`, { recursive: true });
-  await using node = await run(folder, directory);
-  await node.at(LATEST, 20);
-  await node.write("new", 2);
-  assert.deepEqual(await readTiered(node.client, place, 0), [...filled(0, 20), ...written("new", 20, 40)]);
-  await untilLogged(node.node, "goes on behind its records in remote storage");
+  // The checkpoints may be lost too, may be old, or may know where the log ended.
+  for (const [known, end] of [[null, 20], [10, 20], [30, 30]] as const) {
+    const { folder, directory } = await stoppedNode();
+    Deno.removeSync(`${directory}/orders-0`, { recursive: true });
+    for (const name of ["log-start-offset", "recovery-point-offset", "replication-offset"]) {
+      const text = known === null ? "0\n0\n" : `0\n1\norders 0 ${name === "log-start-offset" ? 0 : known}\n`;
+      Deno.writeTextFileSync(`${directory}/${name}-checkpoint`, text);
+    }
+    await using node = await run(folder, directory);
+    await node.at(LATEST, end);
+    await node.write("new", 2);
+    const all = [...filled(0, 20), ...written("new", end, end + 20)];
+    assert.deepEqual(await readTiered(node.client, place, 0), all);
+  }
 });
 
 Deno.test("history: stored records stay when only the metadata log goes back, as after a loss of controllers", async () => {

@@ -201,7 +201,7 @@ function leaveToStore(log: PartitionLog): void {
 }
 
 /** The offsets that a log lacks, ascending. */
-export function missingRecords({ integrity, isShort, logEndOffset }: PartitionLog): MissingRecords[] {
+function missingRecords({ integrity, isShort, logEndOffset }: PartitionLog): MissingRecords[] {
   const inside = integrity.ranges.filter(isReported)
     .map(({ kind, from, to }) => ({ from, to, isLost: kind === "lost" }));
   return isShort ? [...inside, { from: logEndOffset, to: integrity.expectedEnd, isLost: false }] : inside;

@@ -136,7 +136,7 @@ export class Tiering {
       },
       isLeader: () => partition.isLeader && this.#parts.isInTouch(),
       isNew,
-      mayBeLost: partition.log.logEndOffset === 0 && partition.leaderEpoch > 0,
+      mayBeLost: hasNoRecords(partition.log) && partition.leaderEpoch > 0,
       onCome: () => partition.fetches.onStored(),
       onStale: () => this.#runSoon(partition),
     });
@@ -268,6 +268,13 @@ export class Tiering {
     const message = "remote storage fails: the disk keeps what is not copied yet";
     this.#parts.logger.warn(message, { partition: nameOf(task), reason });
   }
+}
+
+/** Whether a log is new, or has lost all its records and knows only where it ended at its last checkpoint. */
+function hasNoRecords({ integrity, logStartOffset, logEndOffset }: Partition["log"]): boolean {
+  const missing = integrity.unreadableFrom(logStartOffset);
+  return logEndOffset === 0 ||
+    missing !== undefined && missing.from <= logStartOffset && missing.to >= logEndOffset;
 }
 
 function nameOf({ partition }: Task): string {

@@ -67,7 +67,7 @@ export async function continueBehindStore(parts: Reconciliation): Promise<void> 
   const { log, logger } = parts;
   const endOffset = await storedEnd(parts);
   const { latestEpoch } = log.epochs;
-  if (endOffset === 0) return;
+  if (endOffset <= log.logEndOffset) return;
   if (!parts.isLeader() || log.isBusy) throw new StoreError(`${log.name} may have another leader`);
   await log.truncateFullyAndStartAt(endOffset);
   log.beginEpoch(latestEpoch);
