@@ -83,6 +83,7 @@ export class FakeNode {
         return image();
       },
       metrics: { directories: () => self.disks, look() {} },
+      partitions: () => [],
     };
     return {
       id: nodeId(1),
