@@ -61,19 +61,23 @@ export class HttpLoad {
     };
   }
 
-  /** Creates an answer from text. Throws a {@link Problem} when there is no memory for it. */
-  answer(text: string | readonly Piece[], init: ResponseInit): Response {
+  /** Creates an answer from text; `pause` gives others a turn between two chunks. Throws a {@link Problem} when there is no memory for it. */
+  answer(text: string | readonly Piece[], init: ResponseInit, pause?: () => Promise<void>): Response {
     const pieces = typeof text === "string" ? [text] : text;
     const total = pieces.reduce((sum, piece) => sum + sizeOf(piece), 0);
     if (total <= FREE_BYTES && pieces.every((piece) => typeof piece === "string")) {
       return new Response(pieces.join(""), init);
     }
     this.checkMemory();
-    return new Response(this.#streamOf(pieces.toReversed(), total), init);
+    return new Response(this.#streamOf(pieces.toReversed(), total, pause), init);
   }
 
   /** Text is released once the client has read it, and long strings at the end. `pieces` has the last one first. */
-  #streamOf(pieces: Piece[], total: number): ReadableStream<Uint8Array<ArrayBuffer>> {
+  #streamOf(
+    pieces: Piece[],
+    total: number,
+    pause?: () => Promise<void>,
+  ): ReadableStream<Uint8Array<ArrayBuffer>> {
     const kept = pieces.reduce((sum, piece) => piece instanceof LongString ? sum + sizeOf(piece) : sum, 0);
     let holding: Holding | null = null;
     const chunks = chunksOf(function* () {
@@ -95,8 +99,10 @@ export class HttpLoad {
           holding,
           value === undefined ? holding.bytes : Math.min(value.length, holding.bytes - kept),
         );
-        if (value !== undefined) controller.enqueue(value);
-        else controller.close();
+        if (value === undefined) return controller.close();
+        controller.enqueue(value);
+        // The next pull waits for this. A client that reads fast would otherwise have the thread to itself.
+        return pause?.();
       },
       cancel: () => {
         drop();

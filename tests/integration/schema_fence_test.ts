@@ -14,7 +14,7 @@ import { startRestNode } from "../harness/rest.ts";
 import { WireClient } from "../harness/wire.ts";
 
 const CHECKING = { "confluent.value.schema.validation": "true", "schema.data.validation": "true" };
-const LIMIT = /schema\.job\.max\.(ms|memory\.bytes)|JSON is larger than/;
+const LIMIT = /schema\.job\.max\.(ms|memory\.bytes)|is larger than/;
 
 Deno.test("fence: costly records are checked or refused, and shown or explained", async () => {
   await using node = await startRestNode({

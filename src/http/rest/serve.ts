@@ -159,7 +159,7 @@ async function responseOf(
   return load.answer([...await runSteps(jsonPieceSteps(reply.body as object), work), "\n"], {
     status,
     headers: NO_STORE,
-  });
+  }, () => work.loop.timers.yield());
 }
 
 /** The response for a method that the path does not support. */

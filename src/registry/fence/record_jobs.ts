@@ -67,6 +67,12 @@ export async function* outcomesOf(
 
 /** The outcomes of the first items; at least one. */
 async function runJob(items: readonly Item[], task: ItemTask, party: string): Promise<Outcome[]> {
+  if (task.kind === "decode" && items[0]!.bytes.length > task.maxJsonBytes) {
+    return [{
+      bytes: null,
+      problem: { kind: "invalid", text: `it is larger than ${task.maxJsonBytes} bytes` },
+    }];
+  }
   const kinds: Item[] = [];
   const writer = new ByteWriter(Math.min(JOB_BYTES, items.length * (items[0]!.bytes.length + 32)));
   const large: Uint8Array[] = [];

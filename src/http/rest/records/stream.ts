@@ -12,7 +12,7 @@ import type { Isolation } from "../../../client/offsets.ts";
 import { encodeUtf8 } from "../../../core/bytes.ts";
 import { messageOf } from "../../../core/errors.ts";
 import { finish } from "../../../core/steps.ts";
-import { chunksOf, jsonPieceSteps, type Piece } from "../../json.ts";
+import { CHUNK_BYTES, chunksOf, jsonPieceSteps, type Piece } from "../../json.ts";
 import type { Timer } from "../../../platform/platform.ts";
 import { TopicRight } from "../../../security/acl/rights.ts";
 import type { RestContext } from "../context.ts";
@@ -190,7 +190,11 @@ export class RecordStream {
     try {
       while (!this.#ended) {
         const chunk = this.#chunks?.next().value;
-        if (chunk !== undefined) return controller.enqueue(chunk);
+        if (chunk !== undefined) {
+          controller.enqueue(chunk);
+          // A reader that is fast would otherwise have the thread to itself during a large record.
+          return chunk.length < CHUNK_BYTES ? undefined : await this.#rest.http.timers.yield();
+        }
         this.#chunks = null;
         if (this.#left <= 0) {
           controller.enqueue(encodeUtf8("event: end\ndata: {}\n\n"));
