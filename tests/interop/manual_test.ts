@@ -132,8 +132,20 @@ const SCENES: Readonly<Record<string, Scene | (() => Promise<Scene>)>> = {
   },
   streams: {
     setup: BROKER,
+    replace: [[/^curl /g, "curl -sS --fail-with-body "]],
+    before: [[
+      /stream query/,
+      `echo 'import { stream } from "sluice/stream";
+        stream("views").groupByKey().count({ store: "counts" }).to("totals");' >visits.ts
+      sluice topic create views totals; echo home:1 | sluice produce views -k :
+      sluice stream run visits.ts & sluice consume totals --committed --count 1`,
+    ]],
+  },
+  "stream-reference": {
+    setup: `${BROKER}; ${ORDERS}; sluice topic create large-orders failed-orders
+      echo 'import { stream } from "sluice/stream"; stream("orders").mapValues((one) => one).to("large-orders");' >large.ts
+      sluice stream run large.ts & sluice consume large-orders --committed --count 1; kill $!; wait $!`,
     before: [
-      [/--dead-letter-topic/, "sluice stream remove large; sluice topic create failed-orders"],
       [
         /consume failed-orders/,
         "echo torn | sluice produce orders; sluice stream run large.ts --dead-letter-topic failed-orders &",
