@@ -5,6 +5,11 @@ import { isJson, jsonOf, sortedKey, storedText } from "./values.ts";
 /** How many sets of property names are compared. */
 const MAX_SHAPES = 1_000;
 
+/** A key as it comes back from JSON. */
+export function asJson(key: unknown): unknown {
+  return isJson(key) ? key : JSON.parse(jsonOf(key));
+}
+
 export class KeyForm {
   /**
    * Whether properties are sorted. Applications that began without that go on without it: their rows are in the
@@ -25,7 +30,7 @@ export class KeyForm {
   ofJson(key: unknown): unknown {
     if (this.isSorted || typeof key !== "object" || key === null) return this.of(key);
     this.#compare(key);
-    return isJson(key) ? key : JSON.parse(jsonOf(key));
+    return asJson(key);
   }
 
   #compare(key: object): void {

@@ -5,7 +5,7 @@ import { UsageError } from "../core/errors.ts";
 import { checked } from "./dsl/options.ts";
 import type { KeyForm } from "./key_form.ts";
 import type { Header, SourceRecord } from "./records.ts";
-import { bytesInQuotes, bytesOfText, isTextInQuotes, roomFor } from "./small_bytes.ts";
+import { bytesInQuotes, bytesOfText, isTextInQuotes, roomFor, textOfBytes } from "./small_bytes.ts";
 import { jsonOf, storedText, typeOf, valueOfStored } from "./values.ts";
 
 /** A serde never gets null, which is a missing key or a tombstone. */
@@ -104,9 +104,7 @@ export const jsonSerde: Serde<unknown> = {
   serialize: (value) =>
     (typeof value === "string" ? bytesInQuotes(value) : null) ?? bytesOfText(jsonOf(value)),
   deserialize: (bytes) =>
-    isTextInQuotes(bytes)
-      ? decodeUtf8(bytes, 1, bytes.length - 1)
-      : JSON.parse(decodeUtf8(bytes, 0, bytes.length)),
+    isTextInQuotes(bytes) ? decodeUtf8(bytes, 1, bytes.length - 1) : JSON.parse(textOfBytes(bytes)),
 };
 
 /** JSON for stores and internal topics, from which values of other types come back as they were, too. */
@@ -114,14 +112,12 @@ export const storedSerde: Serde<unknown> = {
   serialize: (value) =>
     (typeof value === "string" ? bytesInQuotes(value) : null) ?? bytesOfText(storedText(value)),
   deserialize: (bytes) =>
-    isTextInQuotes(bytes)
-      ? decodeUtf8(bytes, 1, bytes.length - 1)
-      : valueOfStored(decodeUtf8(bytes, 0, bytes.length)),
+    isTextInQuotes(bytes) ? decodeUtf8(bytes, 1, bytes.length - 1) : valueOfStored(textOfBytes(bytes)),
 };
 
 export const textSerde: Serde<string> = {
   serialize: (value) => bytesOfText(wanted(value, "text", typeof value === "string")),
-  deserialize: (bytes) => decodeUtf8(bytes, 0, bytes.length),
+  deserialize: (bytes) => textOfBytes(bytes),
 };
 
 /**
@@ -211,10 +207,15 @@ export function innerKeyOf(serde: AnySerde): AnySerde {
   };
 }
 
+/** Whether the serde of a store or an internal topic writes JSON. */
+export function isOfJson(serde: AnySerde): boolean {
+  return serde.serialize === storedSerde.serialize;
+}
+
 /** A key in the form in which `serde` is to write it to a store or a repartition topic. */
 export function keyInForm(form: KeyForm, serde: AnySerde, key: unknown): unknown {
   if (typeof key !== "object") return key;
-  return serde.serialize === storedSerde.serialize ? form.ofJson(key) : form.of(key);
+  return isOfJson(serde) ? form.ofJson(key) : form.of(key);
 }
 
 /** How the records of a topic are written. */

@@ -3,7 +3,7 @@
  * views of a larger buffer. No part of it is used twice, so callers may keep them.
  */
 
-import { encodeUtf8 } from "../core/bytes.ts";
+import { decodeUtf8, encodeUtf8 } from "../core/bytes.ts";
 
 const SHARED_BYTES = 64 * 1024;
 const LARGEST_BYTES = 1024;
@@ -59,4 +59,13 @@ export function isTextInQuotes(bytes: Uint8Array): boolean {
     if (byte < 32 || byte === QUOTE || byte === BACKSLASH) return false;
   }
   return true;
+}
+
+const decoder = new TextDecoder("utf-8", { ignoreBOM: true });
+/** Shorter text is made faster without the decoder. */
+const DECODED_BYTES = 12;
+
+/** As `decodeUtf8`, which is made for names that repeat, for keys and values, which do not. */
+export function textOfBytes(bytes: Uint8Array): string {
+  return bytes.length < DECODED_BYTES ? decodeUtf8(bytes, 0, bytes.length) : decoder.decode(bytes);
 }

@@ -8,10 +8,11 @@ import { UsageError } from "../core/errors.ts";
 import { toNumber } from "../core/long.ts";
 import { AsyncWork } from "./async_work.ts";
 import { GlobalTables } from "./global_tables.ts";
+import { asJson } from "./key_form.ts";
 import type { Node, Step, TopicName } from "./node.ts";
 import { OperatorTime } from "./operator_time.ts";
 import type { SinkRecord, SourceRecord } from "./records.ts";
-import { type AnySerde, keyInForm } from "./serde.ts";
+import { type AnySerde, isOfJson, keyInForm } from "./serde.ts";
 import type { KeyValueStore } from "./stores/key_value_store.ts";
 import { StateMemory } from "./stores/memory.ts";
 import type { Store, StoreSpec } from "./stores/store.ts";
@@ -276,7 +277,8 @@ export class Task implements TaskParts {
     );
     // The producers of another topic decide which bytes a key has, and so its partition.
     const isOwn = (joined ?? [topic]).every((one) => this.#internal.has(one));
-    return isOwn ? (key) => keyInForm(keyForm, serde, key) : (key) => key;
+    if (isOwn) return (key) => keyInForm(keyForm, serde, key);
+    return isOfJson(serde) ? asJson : (key) => key;
   }
 
   limitStep(

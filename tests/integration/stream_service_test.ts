@@ -261,3 +261,12 @@ Deno.test("stores of two instances are queried by either, by the command and ove
     /no instance has responded/,
   );
 });
+
+Deno.test("a result that a broker refuses ends the program, which names the records", async () => {
+  using w = await world();
+  await store(w.cluster, w.input, [["a", "1"]]);
+  await using run = await w.start(() =>
+    stream(w.input).mapValues(() => "x".repeat(2_000_000)).to(() => w.output)
+  );
+  await run.says(/a result of .*\.in-0 at offset 0 was refused: .*\.out-0/);
+});

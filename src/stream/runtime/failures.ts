@@ -1,7 +1,9 @@
 /** Records that fail: they go to a dead-letter topic, or end the program. */
 
+import { BrokerError } from "../../client/errors.ts";
 import { messageOf } from "../../core/errors.ts";
 import { encodeUtf8 } from "../../core/bytes.ts";
+import { ErrorCode } from "../../protocol/error_codes.ts";
 import type { Header, SinkRecord } from "../records.ts";
 import type { Failure } from "../task.ts";
 
@@ -17,9 +19,23 @@ export class RecordFailure extends Error {
   }
 }
 
-/** A record that an instance has failed to get past several times, because processing it takes too long. */
+/** Records that an instance cannot get past: they take too long, or a broker refuses their results. */
 export class StuckError extends Error {
   override readonly name = "StuckError";
+}
+
+/** Errors with which brokers refuse the content of a batch. */
+const refusals: readonly number[] = [
+  ErrorCode.MESSAGE_TOO_LARGE,
+  ErrorCode.RECORD_LIST_TOO_LARGE,
+  ErrorCode.INVALID_RECORD,
+  ErrorCode.INVALID_TIMESTAMP,
+];
+
+/** Adds to a broker's refusal the `records` whose results were not committed; returns other errors as they are. */
+export function withRecords(error: unknown, records: readonly string[]): unknown {
+  if (!(error instanceof BrokerError && refusals.includes(error.code)) || records.length === 0) return error;
+  return new StuckError(`a result of ${records.join(" or ")} was refused: ${error.message}`);
 }
 
 /** The most characters of a message or a stack in a header. */

@@ -121,15 +121,20 @@ export class RunningTask {
     if (startMs !== null) this.#noteStall(this.#clock.monotonicMs() - startMs, null);
   }
 
-  /** `input` has the one record that took so long, where that is known. */
-  #noteStall(ms: number, input: Input | null): void {
-    if (ms <= (this.stall?.ms ?? 0)) return;
+  /** The records that it has got since the last commit, for people; empty when there are none. */
+  get uncommitted(): string {
     const ranges = this.inputs.filter(({ offset, committed }) => offset > committed)
       .map(({ topic, partition, offset, committed }) =>
         `${topic}-${partition} at offset ${committed}${offset - 1 > committed ? ` to ${offset - 1}` : ""}`
       );
+    return ranges.join(" and ");
+  }
+
+  /** `input` has the one record that took so long, where that is known. */
+  #noteStall(ms: number, input: Input | null): void {
+    if (ms <= (this.stall?.ms ?? 0)) return;
     const records = input === null
-      ? ranges.join(" and ") || `a timer of task ${this.name}`
+      ? this.uncommitted || `a timer of task ${this.name}`
       : `${input.topic}-${input.partition} at offset ${this.#lastOffset}`;
     this.stall = { ms, records, id: `${this.name} ${this.inputs.map(({ committed }) => committed)}` };
   }

@@ -16,7 +16,7 @@ import { GlobalTables } from "../global_tables.ts";
 import { StateMemory } from "../stores/memory.ts";
 import { endAbandoned, newTransactionalId } from "./abandoned.ts";
 import { Commits } from "./commits.ts";
-import { RecordFailure } from "./failures.ts";
+import { RecordFailure, withRecords } from "./failures.ts";
 import { GlobalReader } from "./global_reader.ts";
 import type { LateRecords } from "./late_records.ts";
 import type { StreamOptions } from "./options.ts";
@@ -359,7 +359,9 @@ export class Session {
 
   #fail(reason: unknown): void {
     if (this.#isOver) return;
-    this.#failure = { reason };
+    this.#failure = {
+      reason: withRecords(reason, this.#tasks.ready().flatMap((one) => one.uncommitted || [])),
+    };
     const { stall } = this.#tasks;
     const longMs = Math.min(this.#options.sessionTimeoutMs / 2, this.#writer.timeoutMs / 4);
     if (stall !== null && stall.ms >= longMs) this.stall = stall;

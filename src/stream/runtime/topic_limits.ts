@@ -1,6 +1,6 @@
 /** What the topics of a program accept. A broker refuses whole batches, so a task checks each record before. */
 
-import { topicConfigValues } from "../../client/admin/configs.ts";
+import { brokerConfigValue, topicConfigValues } from "../../client/admin/configs.ts";
 import type { Cluster } from "../../client/cluster.ts";
 import { recordBytes } from "../../client/producer/batch.ts";
 import type { ProducerOptions } from "../../client/producer/options.ts";
@@ -32,12 +32,19 @@ export class TopicLimits {
     this.#isCompressed = compression !== "none";
   }
 
-  /** Reads the configs of topics. Those that are missing, or that the user may not describe, have no known limits. */
+  /** Reads the configs of topics. Those that the user may not describe have no known limits. */
   async read(cluster: Cluster, topics: readonly string[]): Promise<void> {
     const [sizes, policies, retentions] = await Promise.all(
       CONFIGS.map((config) => topicConfigValues(cluster, topics, config)),
     );
     this.#messageBytes = new Map([...sizes!].map(([topic, bytes]) => [topic, Number(bytes)]));
+    // Brokers create a missing topic with their own default.
+    const missing = topics.filter((topic) => cluster.known(topic) === undefined);
+    const [brokerId] = missing.length === 0 ? [] : cluster.brokers.keys();
+    const usual = brokerId === undefined
+      ? null
+      : await brokerConfigValue(cluster, brokerId, "message.max.bytes").catch(() => null);
+    if (usual !== null) { for (const topic of missing) this.#messageBytes.set(topic, Number(usual)); }
     this.#compacted = new Set(
       [...policies!].flatMap(([topic, policy]) => /compact/.test(policy) ? topic : []),
     );

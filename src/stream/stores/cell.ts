@@ -3,9 +3,8 @@
  * written, and parsed for each reader.
  */
 
-import { decodeUtf8 } from "../../core/bytes.ts";
 import { type AnySerde, storedSerde, textSerde } from "../serde.ts";
-import { bytesOfText } from "../small_bytes.ts";
+import { bytesOfText, textOfBytes } from "../small_bytes.ts";
 import { storedText, valueOfStored } from "../values.ts";
 
 /** A value, and the largest timestamp of its records. */
@@ -57,7 +56,7 @@ export class ValueCodec<V> {
   restored(bytes: Uint8Array | null): Held | null {
     if (bytes === null) return null;
     const isText = this.#serde === storedSerde || this.#serde === textSerde;
-    const held = isText ? decodeUtf8(bytes, 0, bytes.length) : new Uint8Array(bytes);
+    const held = isText ? textOfBytes(bytes) : new Uint8Array(bytes);
     return (this.valueOf(held) ?? null) === null ? null : held;
   }
 

@@ -6,7 +6,7 @@
 import { encodeUtf8, textOf } from "../../core/bytes.ts";
 import { UsageError } from "../../core/errors.ts";
 import type { KeyForm } from "../key_form.ts";
-import { type AnySerde, keyInForm, storedSerde, textSerde } from "../serde.ts";
+import { type AnySerde, isOfJson, keyInForm, textSerde } from "../serde.ts";
 import { roomFor } from "../small_bytes.ts";
 
 /** The most arguments of one call. */
@@ -47,7 +47,7 @@ export class KeyCodec<K> {
     this.#form = form;
     this.#serde = serde;
     this.#store = store;
-    this.isJson = serde.serialize === storedSerde.serialize;
+    this.isJson = isOfJson(serde);
     this.isText = serde === textSerde;
   }
 

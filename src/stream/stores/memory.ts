@@ -1,6 +1,7 @@
 /** The memory that the stores of a process share. */
 
 import { TaskError } from "../task_error.ts";
+import { EvictedIds } from "./evicted_ids.ts";
 
 /** A store needs more memory than all stores may take; the task ends, because it would lose rows. */
 export class StateMemoryError extends TaskError {
@@ -8,7 +9,7 @@ export class StateMemoryError extends TaskError {
 }
 
 export const DEFAULT_LIMIT_BYTES = 536_870_912;
-export const DEFAULT_CACHE_BYTES = 33_554_432;
+export const DEFAULT_CACHE_BYTES = 16_777_216;
 
 /** The rows of a table on disk that are in memory. */
 interface Cache {
@@ -24,12 +25,14 @@ export class StateMemory {
   onFull: () => boolean = () => false;
 
   readonly caches: Set<Cache> = new Set();
+  readonly evicted: EvictedIds;
   cachedBytes = 0;
   readonly #cacheBytes: number;
 
   constructor(limitBytes: number = DEFAULT_LIMIT_BYTES, cacheBytes: number = DEFAULT_CACHE_BYTES) {
     this.limitBytes = limitBytes;
     this.#cacheBytes = cacheBytes;
+    this.evicted = new EvictedIds(Math.min(cacheBytes, DEFAULT_CACHE_BYTES) / 2);
   }
 
   /** Empties the largest caches while all together are too large, so that small stores stay in memory. */

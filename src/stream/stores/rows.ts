@@ -58,11 +58,13 @@ export class Rows {
   /** The ids of all rows while they are in memory, from the first scan on. */
   #sorted: SortedIds | null = null;
   #unlogged: Entry[] = [];
-  #unsaved: Entry[] = [];
+  #unsaved: string[] = [];
   /** Counts changes, so that a scan knows when its page is outdated. */
   #version = 0;
   /** The last id that the table did not have: a store often looks for a row twice before it adds it. */
   #missingId: string | null = null;
+  /** Its number in the filter of evicted ids; null when the table has rows that the filter does not know. */
+  #owner: number | null = null;
   usedBytes = 0;
 
   constructor(store: string, memory: StateMemory, logRow: LogRow) {
@@ -77,6 +79,7 @@ export class Rows {
     this.#memory.caches.add(this);
     const rows = table.scan(bytesOfId(""), null, PRELOADED_ROWS);
     this.#isWhole = rows.length < PRELOADED_ROWS;
+    if (this.#isWhole) this.#owner = this.#memory.evicted.newOwner();
     for (const [key, value] of this.#isWhole ? rows : []) this.#cache(idOfBytes(key), savedCell(value));
     this.#memory.trimCaches();
   }
@@ -86,6 +89,7 @@ export class Rows {
     const entry = this.#entries.get(id);
     if (entry !== undefined) return entry.held === null ? null : entry as Cell;
     if (this.#isWhole || id === this.#missingId) return null;
+    if (this.#owner !== null && !this.#memory.evicted.mayHave(this.#owner, id)) return null;
     const bytes = this.#table!.get(bytesOfId(id));
     if (bytes === null) {
       this.#missingId = id;
@@ -144,8 +148,9 @@ export class Rows {
   /** Writes the changes since the last call to the table, in order: each page of it is then written once. */
   save(): void {
     if (this.#unsaved.length === 0) return;
-    for (const entry of this.#unsaved.sort((one, other) => one.id < other.id ? -1 : 1)) {
-      const { id, held, timestamp } = entry;
+    for (const id of this.#unsaved.sort()) {
+      const entry = this.#entries.get(id)!;
+      const { held, timestamp } = entry;
       this.#table!.put(bytesOfId(id), held === null ? null : savedBytes(held, timestamp));
       entry.isUnsaved = false;
       this.#dropIfDone(entry);
@@ -157,6 +162,9 @@ export class Rows {
   evict(): void {
     this.log();
     this.save();
+    if (this.#owner !== null) {
+      for (const id of this.#entries.keys()) this.#memory.evicted.add(this.#owner, id);
+    }
     this.#isWhole = false;
     this.#clear();
   }
@@ -204,7 +212,7 @@ export class Rows {
     entry.timestamp = timestamp;
     if (this.#table !== null && !entry.isUnsaved) {
       entry.isUnsaved = true;
-      this.#unsaved.push(entry);
+      this.#unsaved.push(id);
     }
     this.#missingId = null;
     this.#version++;
