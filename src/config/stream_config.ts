@@ -2,7 +2,7 @@
 
 import { UsageError } from "../core/errors.ts";
 import { choice, type Definition, int, long, text, type ValueOf } from "./definition.ts";
-import { parseValue } from "./values.ts";
+import { parseHumanValue } from "./human_values.ts";
 
 const POSITIVE = { min: 1 };
 const NOT_NEGATIVE = { min: 0 };
@@ -60,7 +60,7 @@ export function streamConfigOf(settings: Iterable<readonly [string, string]>): S
   for (const [given, text] of settings) {
     if (!isStreamConfig(given)) continue;
     const name = bareName(given) as Name;
-    const parsed = parseValue(name, streamTable[name] as Definition, text);
+    const parsed = parseHumanValue(name, streamTable[name] as Definition, text);
     if (!parsed.ok) throw new UsageError(parsed.problem);
     if (parsed.value !== null) config[name] = parsed.value;
   }

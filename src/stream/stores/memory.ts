@@ -9,7 +9,8 @@ export class StateMemoryError extends TaskError {
 }
 
 export const DEFAULT_LIMIT_BYTES = 536_870_912;
-export const DEFAULT_CACHE_BYTES = 16_777_216;
+/** The process grows by several times this, because the runtime collects garbage late. */
+export const DEFAULT_CACHE_BYTES = 10_485_760;
 
 /** The rows of a table on disk that are in memory. */
 interface Cache {
@@ -32,7 +33,7 @@ export class StateMemory {
   constructor(limitBytes: number = DEFAULT_LIMIT_BYTES, cacheBytes: number = DEFAULT_CACHE_BYTES) {
     this.limitBytes = limitBytes;
     this.#cacheBytes = cacheBytes;
-    this.evicted = new EvictedIds(Math.min(cacheBytes, DEFAULT_CACHE_BYTES) / 2);
+    this.evicted = new EvictedIds(Math.min(cacheBytes, DEFAULT_CACHE_BYTES));
   }
 
   /** Empties the largest caches while all together are too large, so that small stores stay in memory. */

@@ -18,8 +18,20 @@ interface Entry {
   /** Null for a removal that the changelog or the table still lacks. */
   held: Held | null;
   timestamp: number;
+  /** Whether the changelog, and the table, lack its last change. */
   isUnlogged: boolean;
   isUnsaved: boolean;
+  /** Whether they may have an earlier value. A row that comes and goes without that is never written. */
+  wasLogged: boolean;
+  wasSaved: boolean;
+}
+
+function newEntry(
+  id: string,
+  { held, timestamp }: Omit<Cell, "held"> & Pick<Entry, "held">,
+  isOld: boolean,
+): Entry {
+  return { id, held, timestamp, isUnlogged: false, isUnsaved: false, wasLogged: isOld, wasSaved: isOld };
 }
 
 /** The memory that an entry and its place in the map take, without the characters of its id and its value. */
@@ -88,8 +100,7 @@ export class Rows {
   get(id: string): Cell | null {
     const entry = this.#entries.get(id);
     if (entry !== undefined) return entry.held === null ? null : entry as Cell;
-    if (this.#isWhole || id === this.#missingId) return null;
-    if (this.#owner !== null && !this.#memory.evicted.mayHave(this.#owner, id)) return null;
+    if (this.#isMissing(id)) return null;
     const bytes = this.#table!.get(bytesOfId(id));
     if (bytes === null) {
       this.#missingId = id;
@@ -105,7 +116,8 @@ export class Rows {
   put(id: string, held: Held | null, timestamp: number): void {
     const entry = this.#change(id, held, timestamp);
     if (!entry.isUnlogged) this.#unlogged.push(entry);
-    entry.isUnlogged = true;
+    entry.isUnlogged = held !== null || entry.wasLogged || !entry.isUnlogged;
+    this.#dropIfDone(entry);
     this.#memory.trimCaches();
   }
 
@@ -113,7 +125,9 @@ export class Rows {
   set(id: string, held: Held | null, timestamp: number): void {
     const former = this.#entries.get(id);
     if (former?.isUnlogged) this.#log(former);
-    this.#dropIfDone(this.#change(id, held, timestamp));
+    const entry = this.#change(id, held, timestamp);
+    entry.wasLogged = true;
+    this.#dropIfDone(entry);
     this.#memory.trimCaches();
   }
 
@@ -149,10 +163,12 @@ export class Rows {
   save(): void {
     if (this.#unsaved.length === 0) return;
     for (const id of this.#unsaved.sort()) {
-      const entry = this.#entries.get(id)!;
+      const entry = this.#entries.get(id);
+      if (entry?.isUnsaved !== true) continue;
       const { held, timestamp } = entry;
       this.#table!.put(bytesOfId(id), held === null ? null : savedBytes(held, timestamp));
       entry.isUnsaved = false;
+      entry.wasSaved = true;
       this.#dropIfDone(entry);
     }
     this.#unsaved = [];
@@ -177,6 +193,12 @@ export class Rows {
     this.#memory.caches.delete(this);
   }
 
+  /** Whether the table certainly lacks a row that is not in memory. */
+  #isMissing(id: string): boolean {
+    return this.#isWhole || id === this.#missingId ||
+      (this.#owner !== null && !this.#memory.evicted.mayHave(this.#owner, id));
+  }
+
   #page(from: string, before: string | null, limit: number): { rows: [string, Cell][]; isLast: boolean } {
     if (this.#isWhole) {
       this.#sorted ??= new SortedIds([...this.#entries.keys()].filter((id) => this.get(id) !== null));
@@ -195,22 +217,23 @@ export class Rows {
     };
   }
 
-  #cache(id: string, { held, timestamp }: Cell): void {
-    this.#count(ENTRY_BYTES + id.length + heldBytes(held));
-    this.#entries.set(id, { id, held, timestamp, isUnlogged: false, isUnsaved: false });
+  #cache(id: string, cell: Cell): void {
+    this.#count(ENTRY_BYTES + id.length + heldBytes(cell.held));
+    this.#entries.set(id, newEntry(id, cell, true));
   }
 
   #change(id: string, held: Held | null, timestamp: number): Entry {
     let entry = this.#entries.get(id);
     this.#count(heldBytes(held) + (entry === undefined ? ENTRY_BYTES + id.length : -heldBytes(entry.held)));
     if (entry === undefined) {
-      this.#entries.set(id, entry = { id, held: null, timestamp, isUnlogged: false, isUnsaved: false });
+      this.#entries.set(id, entry = newEntry(id, { held: null, timestamp }, !this.#isMissing(id)));
     }
     if (entry.held === null && held !== null) this.#sorted?.add(id);
     if (entry.held !== null && held === null) this.#sorted?.remove(id);
     entry.held = held;
     entry.timestamp = timestamp;
-    if (this.#table !== null && !entry.isUnsaved) {
+    if (held === null && !entry.wasSaved) entry.isUnsaved = false;
+    else if (this.#table !== null && !entry.isUnsaved) {
       entry.isUnsaved = true;
       this.#unsaved.push(id);
     }
@@ -221,6 +244,7 @@ export class Rows {
 
   #log(entry: Entry): void {
     entry.isUnlogged = false;
+    entry.wasLogged = true;
     this.#logRow(entry.id, entry.held === null ? null : bytesOfHeld(entry.held), entry.timestamp);
   }
 

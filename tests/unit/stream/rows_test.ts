@@ -20,8 +20,8 @@ async function inDirectory(run: (directory: string) => Promise<void>): Promise<v
 Deno.test("rows and their changelog equal a map, whatever the cache holds", () =>
   inDirectory(async (directory) => {
     const database = await openDatabase(directory);
-    const id = fc.string({ unit: fc.constantFrom("\0", "a", "\xff"), maxLength: 3 });
-    const change = fc.tuple(id, fc.option(fc.constantFrom("", "x", "é")), id, id);
+    const id = fc.string({ unit: fc.constantFrom("\0", "a", "\xff"), maxLength: 2 });
+    const change = fc.tuple(id, fc.option(fc.constantFrom("", "x", "é")), id, id, fc.nat(3));
     let count = 0;
     fc.assert(
       fc.property(
@@ -37,8 +37,12 @@ Deno.test("rows and their changelog equal a map, whatever the cache holds", () =
             (id, value) => set(log, id, value && text(value)),
           );
           if (cache !== null) rows.attach(database.table(`${count++}`));
-          for (const [id, value, from, before] of changes) {
-            rows.put(id, value, 1);
+          for (const [id, value, from, before, luck] of changes) {
+            // A row that is restored is in the changelog already.
+            if (luck === 0) rows.set(id, value, 1);
+            else rows.put(id, value, 1);
+            if (luck === 0) set(log, id, value);
+            if (luck === 1) rows.log();
             set(model, id, value);
             const cell = rows.get(from);
             assert.equal(cell && text(bytesOfHeld(cell.held)), model.get(from) ?? null);
@@ -47,6 +51,8 @@ Deno.test("rows and their changelog equal a map, whatever the cache holds", () =
           }
           rows.log();
           assert.deepEqual(log, model);
+          if (cache !== null) rows.evict();
+          assert.deepEqual(Array.from(rows.range("", null), ([one]) => one), [...model.keys()].sort());
         },
       ),
       { numRuns: 60 },
@@ -54,10 +60,11 @@ Deno.test("rows and their changelog equal a map, whatever the cache holds", () =
     await database.close();
   }));
 
-Deno.test("a row that changes often is written to the changelog once", () => {
+Deno.test("a row that changes often is written to the changelog once, and one that comes and goes never", () => {
   let count = 0;
   const rows = new Rows("rows", new StateMemory(), () => count++);
   for (let value = 0; value < 1_000; value++) rows.put(`${value % 10}`, value, 0);
+  for (const value of [1, null]) rows.put("passing", value, 0);
   rows.log();
   assert.equal(count, 10);
 });
