@@ -10,7 +10,7 @@ export class StateMemoryError extends TaskError {
 
 export const DEFAULT_LIMIT_BYTES = 536_870_912;
 /** The process grows by several times this, because the runtime collects garbage late. */
-export const DEFAULT_CACHE_BYTES = 10_485_760;
+export const DEFAULT_CACHE_BYTES = 6_291_456;
 
 /** The rows of a table on disk that are in memory. */
 interface Cache {
