@@ -629,6 +629,7 @@ const unmoved: Readonly<Record<string, string>> = {
   sluice_broker_damaged_records: "the same",
   sluice_broker_scrubbed_bytes_total: "the same",
   sluice_partitions_with_late_transactions: "a transaction is late after more than five minutes",
+  sluice_stream_program_failing: "it takes a deployed program: see the tests of stream deploy",
   sluice_process_heap_size_bytes: "the runtime decides",
   sluice_process_external_memory_bytes: "the runtime decides",
 };
