@@ -44,6 +44,30 @@ const FILES: Readonly<Record<string, string | Uint8Array>> = {
     const found = [byMain, byExports, native, own, Kind.Index, saved, beside, word, rates.rate];
     const input: KStream<string, Shape> = stream("in");
     input.mapValues((value) => value.kind ? found : [fail()]).to("out");`,
+  "rules/state.ts": "export let count = 0;\nexport const add = () => ++count;\nexport default add;",
+  "rules/load.ts": "export const load = (name: string) => import(`./${name}.ts`);",
+  "rules/list.cjs": `exports.names = [require(["./name.cjs"][0]), require.resolve("./name.cjs").slice(-14)];`,
+  "rules/name.cjs": 'module.exports = "name";',
+  "rules/first.ts": `import { stream } from "sluice/stream";
+    import add, { count } from "./state.ts";
+    import list from "./list.cjs";
+    add();
+    list.names.push("first");
+    export const input = stream("in"), seen = () => count;
+    export function fail(): never {
+      throw new Error("no rule");
+    }`,
+  "computed.ts": `import { add } from "./rules/state.ts";
+    import { load } from "./rules/load.ts";
+    import list from "./rules/list.cjs";
+    const named = (name: string) => import(name);
+    const { input, seen, fail } = await load("first");
+    const again = await named(new URL("rules/first.ts", import.meta.url).href);
+    const { byMain } = await named("by-main");
+    const absent = await load("absent").catch((error) => error.message);
+    const method = { async import(name: string) { return \`import(\${name})\`; } };
+    const found = [add(), seen(), again.input === input, byMain, list.names, absent, await method.import("x")];
+    input.mapValues((value) => value.kind ? found : [fail()]).to("out");`,
   "missing.ts": 'import { stream } from "sluice/stream";\nimport name from "absent";\nstream(name);',
   "broken.ts": 'import "./lib/broken.ts";',
   "lib/broken.ts": "\nconst x: = 5;",
@@ -76,6 +100,17 @@ for (const [runtime, [program, ...before]] of Object.entries({ ...programs, ...e
     assert.match(
       stderr,
       /line 2: no rate\n {2}at fail \(lib\/fail\.ts:4:\d+\)\n {2}at .*app\.ts:14:\d+\)?\n$/,
+    );
+  });
+
+  Deno.test(`${runtime}: an import with a computed name resolves from its file, and shares modules`, async () => {
+    const { stdout, stderr } = await run("test", "../computed.ts", "--input", "../records", "--format", "%v");
+    const absent = 'rules/load.ts: Could not resolve "./absent.ts"';
+    const found = [2, 2, true, "dist", ["name", "rules/name.cjs", "first"], absent, "import(x)"];
+    assert.equal(stdout, `${JSON.stringify(found)}\n`, stderr);
+    assert.match(
+      stderr,
+      /no rule\n {2}at fail \(rules\/first\.ts:8:\d+\)\n {2}at .*computed\.ts:11:\d+\)?\n$/,
     );
   });
 

@@ -17,6 +17,10 @@ export interface BundleOptions {
   readonly provided: string;
   /** The source of that module. With null it stays an import, and the bundle is for other machines. */
   readonly providedText: string | null;
+  /** The sources of modules that have no file, by their absolute paths. */
+  readonly files?: Readonly<Record<string, string>>;
+  /** Changes the source of each module that has a file. */
+  readonly adapt?: (path: string, text: string) => string;
 }
 
 export interface UserBundle {
@@ -31,6 +35,13 @@ export interface UserBundle {
 export function bundleUserCode(path: string, options: BundleOptions): Promise<UserBundle> {
   const { Bun: bun } = globalThis as { readonly Bun?: BunBundler };
   return bun === undefined ? bundleByRolldown(path, options) : bundleByBun(bun, path, options);
+}
+
+function sourceOf(path: string, { providedText, files, adapt }: BundleOptions): string {
+  const given = files?.[path];
+  if (given !== undefined) return given;
+  const text = moduleText(path, { isPortable: providedText === null });
+  return adapt?.(path, text) ?? text;
 }
 
 function unresolved(specifier: string): string {
@@ -64,11 +75,12 @@ async function bundleByBun(bun: BunBundler, path: string, options: BundleOptions
     });
     build.onLoad({ filter: /./, namespace: "provided" }, () => ({ contents: providedText, loader: "js" }));
     build.onLoad({ filter: CODE_FILE, namespace: "file" }, ({ path }) => {
-      return { contents: moduleText(path, { isPortable }), ...(path.endsWith(".node") && { loader: "js" }) };
+      return { contents: sourceOf(path, options), ...(path.endsWith(".node") && { loader: "js" }) };
     });
   };
   const { success, logs, outputs } = await bun.build({
     entrypoints: [path],
+    ...(options.files && { files: options.files }),
     target: "node",
     format: "esm",
     sourcemap: "external",
@@ -102,12 +114,14 @@ function loadRolldown(): Promise<typeof Rolldown> {
   return load === undefined ? import(name) : load();
 }
 
-function rolldownPlugin({ provided, providedText }: BundleOptions): Rolldown.Plugin {
+function rolldownPlugin(options: BundleOptions): Rolldown.Plugin {
+  const { provided, providedText, files = {} } = options;
   const isPortable = providedText === null;
   return {
     name: "sluice",
     resolveId(specifier) {
       if (specifier === provided) return { id: provided, external: isPortable };
+      if (Object.hasOwn(files, specifier)) return specifier;
       const id = runtimeName(specifier);
       return id === null ? null : { id, external: true };
     },
@@ -117,7 +131,7 @@ function rolldownPlugin({ provided, providedText }: BundleOptions): Rolldown.Plu
       if (!CODE_FILE.test(id)) {
         return { code: savedText(id, new Uint8Array(readFileSync(id))), moduleType: "text" };
       }
-      return { code: moduleText(id, { isPortable }), ...(id.endsWith(".node") && { moduleType: "js" }) };
+      return { code: sourceOf(id, options), ...(id.endsWith(".node") && { moduleType: "js" }) };
     },
   };
 }

@@ -45,6 +45,10 @@ function withOwnVariables(text: string, path: string): string {
   return variables.length === 0 ? text : variables.join("") + text.replace(/^#!/, "//");
 }
 
+export function isInstalled(path: string): boolean {
+  return /[/\\]node_modules[/\\]/.test(path);
+}
+
 /** True for a native addon and for the files of a package that builds one: they look for files at run time. */
 function isNative(path: string): boolean {
   if (path.endsWith(".node")) return true;
@@ -63,9 +67,8 @@ export function moduleText(path: string, { isPortable }: { readonly isPortable: 
     return `module.exports = require("node:module").createRequire(${name})(${name});`;
   }
   const bytes = readFileSync(path);
-  const isInstalled = /[/\\]node_modules[/\\]/.test(path);
   const text = withOwnVariables(
-    isInstalled ? bytes.toString() : savedText(path, new Uint8Array(bytes)),
+    isInstalled(path) ? bytes.toString() : savedText(path, new Uint8Array(bytes)),
     path,
   );
   return isPortable ? text : withOwnMeta(text, path);

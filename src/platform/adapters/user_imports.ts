@@ -1,0 +1,74 @@
+/**
+ * Imports whose names a program computes. A bundler cannot follow them, so each gets a bundle of its own when it runs.
+ * That bundle shares the user's modules that have run already.
+ */
+
+import { resolve } from "node:path";
+import { decodedMappings, TraceMap } from "@jridgewell/trace-mapping";
+import type { UserBundle } from "./user_bundle.ts";
+import { isInstalled } from "./user_modules.ts";
+
+/** The global through which bundles reach their {@link Linker}. */
+export const LINKER = "__sluiceLinker";
+
+export interface Linker {
+  /** `import()` as the file at `importer` has it. */
+  import(importer: string): (name: unknown, options?: ImportCallOptions) => Promise<object>;
+  require(importer: string): unknown;
+  /** The user's modules that have run, by path. */
+  readonly modules: Map<string, { readonly exports: object; readonly isCommonJs?: true }>;
+}
+
+/** In a bundler's output: `import()` and `require()` of anything but a literal, and `require.resolve()`. */
+const COMPUTED = /(?<![.\w$#])(?:(?:import|__require)(?=\((?!"[^"]*"[,)]))|__require(?=\.resolve\())/g;
+/** The start of a method with that name. */
+const METHOD = /^import\(([^()]|\([^()]*\))*\) \{/;
+
+/** The bundle's code with its computed imports handed to the linker, and the files that have them. */
+export function linked({ code, map, folder }: UserBundle): { code: string; importers: string[] } {
+  const importers: string[] = [];
+  if (code.search(COMPUTED) < 0) return { code, importers };
+  const trace = new TraceMap(map);
+  const lines = code.split("\n").map((line, index) =>
+    line.replace(COMPUTED, (word, column: number) => {
+      // Words in strings and comments have no place of their own in the map.
+      const source = decodedMappings(trace)[index]?.find(([start]) => start === column)?.[1];
+      if (source === undefined || METHOD.test(line.slice(column))) return word;
+      const importer = resolve(folder, trace.sources[source]!);
+      importers.push(importer);
+      return `${LINKER}.${word.replace("__", "")}(${JSON.stringify(importer)})`;
+    })
+  );
+  return { code: lines.join("\n"), importers };
+}
+
+const EXPORTS_ENDING = ".sluice-exports.cjs";
+
+/** Modules without a file, which have the exports of those that have run. CommonJS keeps their bindings live. */
+export function exportModules({ modules }: Linker): Record<string, string> {
+  return Object.fromEntries([...modules.keys()].map((path) => [
+    path + EXPORTS_ENDING,
+    `module.exports = ${LINKER}.modules.get(${JSON.stringify(path)}).exports;`,
+  ]));
+}
+
+/** A module's text with a last line that registers it; or, for one that is among `modules`, a text that refers to it. */
+export function sharedText(path: string, text: string, modules: Linker["modules"]): string {
+  if (isInstalled(path)) return text;
+  const name = JSON.stringify(path);
+  const known = modules.get(path);
+  if (known !== undefined) {
+    const exports = `${LINKER}.modules.get(${name}).exports`;
+    if (known.isCommonJs) return `module.exports = ${exports};`;
+    const named = `export * from ${JSON.stringify(path + EXPORTS_ENDING)};`;
+    return "default" in known.exports ? `${named} export default ${exports}.default;` : named;
+  }
+  const register = (entry: string) => `${LINKER}.modules.set(${name}, ${entry});`;
+  if (/(^|[;}])\s*export\b(?!\s*=)/m.test(text)) {
+    return `${text}\n;import * as __sluiceOwn from ${name}; ${register("{ exports: __sluiceOwn }")}`;
+  }
+  const isCommonJs = /\bmodule\.exports\b|\bexports\.\w+\s*=|^\s*export\s*=/m.test(text);
+  return `${text}\n;${
+    register(isCommonJs ? "Object.assign(module, { isCommonJs: true })" : "{ exports: {} }")
+  }`;
+}
