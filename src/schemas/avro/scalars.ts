@@ -1,6 +1,6 @@
 /** Values of primitive types: their bytes in Avro, and their JSON. */
 
-import { longOf, plainNumber, printExact } from "../../core/exact_json.ts";
+import { longOf, plainNumber, printExact, WrittenNumber } from "../../core/exact_json.ts";
 import { isNotFinite } from "./defaults.ts";
 import { readableBytes, readableNumber } from "./logical.ts";
 import { type AvroType, type EnumType, type FixedType, nameOf, type PrimitiveType } from "./types.ts";
@@ -37,8 +37,9 @@ export function storedOf(type: ScalarType, value: unknown, isDefault = false) {
     case "double": {
       const stored = isNotFinite(value) ? Number(value) : plainNumber(value);
       if (typeof stored !== "number") return undefined;
-      const isTooLarge = type.kind === "float" && Number.isFinite(stored) &&
-        !Number.isFinite(Math.fround(stored));
+      const isTooLarge = Number.isFinite(stored)
+        ? type.kind === "float" && !Number.isFinite(Math.fround(stored))
+        : !isDefault && value instanceof WrittenNumber;
       return isTooLarge ? undefined : stored;
     }
     case "string":

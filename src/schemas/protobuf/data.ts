@@ -4,16 +4,17 @@
  */
 
 import { type DescFile, type DescMessage, fromJson, toBinary } from "@bufbuild/protobuf";
-import type { JsonValue, Registry } from "@bufbuild/protobuf";
+import type { Registry } from "@bufbuild/protobuf";
 import type { DescriptorProto } from "@bufbuild/protobuf/wkt";
 
 import { ByteReader } from "../../core/byte_reader.ts";
 import { ByteWriter } from "../../core/byte_writer.ts";
 import { messageOf } from "../../core/errors.ts";
-import { parseExact, WrittenNumber } from "../../core/exact_json.ts";
+import { parseExact } from "../../core/exact_json.ts";
 import type { JsonOutput } from "../json_output.ts";
 import { SchemaError } from "../schema.ts";
 import type { Decoder } from "./decode.ts";
+import { preparedJson } from "./json_input.ts";
 
 /** How many messages an error lists. */
 const MAX_NAMED = 20;
@@ -72,7 +73,8 @@ export function encodeData({ type, path }: PlacedMessage, types: Registry, json:
   const writer = new ByteWriter();
   writePath(writer, path);
   try {
-    writer.writeRaw(toBinary(type, fromJson(type, inNumbers(parseExact(json)), { registry: types })));
+    const value = preparedJson(parseExact(json), type, types);
+    writer.writeRaw(toBinary(type, fromJson(type, value, { registry: types })));
   } catch (error) {
     throw new SchemaError(`Cannot encode the JSON text: ${messageOf(error)}`);
   }
@@ -115,24 +117,4 @@ function messageFor(index: number, messages: readonly DescriptorProto[]): Descri
   if (messages[index]?.options?.mapEntry !== true) return messages[index];
   const others = messages.filter(({ options }) => options?.mapEntry !== true);
   return others[index] ?? others[index - (messages.length - others.length)];
-}
-
-/** Numbers as `fromJson` takes them: large ones as text, so that they keep their digits. */
-function inNumbers(value: unknown): JsonValue {
-  if (value instanceof WrittenNumber) {
-    const number = Number(value.text);
-    const digits = /^(-?\d+)(?:\.0+)?$/.exec(value.text)?.[1];
-    return digits !== undefined && !Number.isSafeInteger(number) ? digits : number;
-  }
-  if (Number.isInteger(value) && !Number.isSafeInteger(value) && Math.abs(value as number) <= 2 ** 64) {
-    return String(value);
-  }
-  if (typeof value === "object" && value !== null) {
-    const fields = value as Record<string, unknown>;
-    for (const name of Object.keys(fields)) {
-      const field = fields[name];
-      if (typeof field === "object" && field !== null) fields[name] = inNumbers(field);
-    }
-  }
-  return value as JsonValue;
 }

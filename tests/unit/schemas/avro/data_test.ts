@@ -92,6 +92,8 @@ Deno.test("what is no value of the schema is refused with its place", () => {
       [`"int"`, `{`, /not JSON/],
       [`"long"`, `1.5`, /wanted long/],
       [`"float"`, `1e39`, /wanted float/],
+      [`"float"`, `1e400`, /wanted float/],
+      [`"double"`, `-1e400`, /wanted double, not -1e400/],
       [`"bytes"`, `"\u0100"`, /wanted bytes/],
       [`{"type":"enum","name":"E","symbols":["A"]}`, `"B"`, /wanted E, not "B"/],
       [logical("int", "date"), `"2026-02-30"`, /wanted int \(date\), not "2026-02-30"/],

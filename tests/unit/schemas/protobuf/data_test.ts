@@ -216,3 +216,41 @@ Deno.test("as values, integers of 64 bits are numbers, or bigints where no numbe
     m: { "18446744073709551615": "5" },
   });
 });
+
+const WELL_KNOWN = `syntax = "proto3";
+  import "google/protobuf/any.proto"; import "google/protobuf/duration.proto";
+  import "google/protobuf/struct.proto"; import "google/protobuf/timestamp.proto";
+  import "google/protobuf/wrappers.proto";
+  message M {
+    optional int64 id = 1; google.protobuf.Int64Value wrapped = 2; google.protobuf.Timestamp paid_at = 3;
+    google.protobuf.Duration wait = 4; google.protobuf.Struct extra = 5; google.protobuf.Any any = 6;
+    Many many = 7; optional string text = 8; optional bytes raw = 9;
+  }
+  message Many { repeated uint64 ids = 1; map<string, M> by_name = 2; }`;
+
+Deno.test("an integer keeps its digits although JavaScript writes a nearby double with the same ones", () => {
+  const schema = parseProtobuf(WELL_KNOWN, new Map());
+  const id = "1152921504606847000";
+  const json = `{"id":#,"wrapped":#,"many":{"ids":[#],"byName":{"a":{"id":#}}}}`;
+  assert.equal(schema.decode(schema.encode(json.replaceAll("#", id))), json.replaceAll("#", `"${id}"`));
+});
+
+Deno.test("times and numbers that would be stored as other values are refused, wherever they are", () => {
+  const schema = parseProtobuf(WELL_KNOWN, new Map());
+  const day = `"2026-02-30T00:00:00Z"`;
+  for (
+    const [json, reason] of [
+      [`{"paidAt":${day}}`, /2026-02-30.*a date that exists/],
+      [`{"many":{"by_name":{"a":{"paid_at":${day}}}}}`, /a date that exists/],
+      [`{"any":{"@type":"x/M","paidAt":${day}}}`, /a date that exists/],
+      [`{"any":{"@type":"x/google.protobuf.Timestamp","value":${day}}}`, /a date that exists/],
+      [`{"raw":12345678901234567890}`, /M\.raw/],
+      [`{"wait":"1s500ms"}`, /"1s500ms"; wanted seconds/],
+      [`{"extra":{"a":[9007199254740993]}}`, /9007199254740993 does not fit/],
+      [`{"extra":{"a":1e400}}`, /1e400 does not fit/],
+    ] as const
+  ) assert.throws(() => schema.encode(json), reason, json);
+  const valid =
+    `{"paidAt":"2024-02-29T00:00:00Z","wait":"-1.500s","extra":{"a":[10000000000000000,${day}]},"text":${day}}`;
+  assert.equal(schema.decode(schema.encode(valid)), valid);
+});

@@ -1,0 +1,106 @@
+/** Prepares JSON for the library's `fromJson`, which would round some values and accept impossible ones. */
+
+import type { DescExtension, DescField, DescMessage, JsonValue, Registry } from "@bufbuild/protobuf";
+import { ScalarType } from "@bufbuild/protobuf";
+
+import { isFields, plainNumber, setField, WrittenNumber } from "../../core/exact_json.ts";
+import { quoted } from "../json/text.ts";
+import { SchemaError } from "../schema.ts";
+
+const GOOGLE = "google.protobuf.";
+/** Types that hold any JSON, with all numbers as doubles. */
+const ANY_JSON = new Set(["Value", "Struct", "ListValue"].map((name) => GOOGLE + name));
+const DURATION = /^-?\d+(?:\.\d{1,9})?s$/;
+
+/**
+ * Converts a result of `parseExact` in place. `type` is undefined for scalars and unknown fields. Throws
+ * {@link SchemaError} for a value that would be stored as another one; `fromJson` finds all other errors.
+ */
+export function preparedJson(value: unknown, type: DescMessage | undefined, types: Registry): JsonValue {
+  const typeName = type?.typeName ?? "";
+  if (ANY_JSON.has(typeName)) return withDoubles(value);
+  if (typeof value === "string") checkTime(value, typeName);
+  if (!isFields(value)) return withChildren(value, (one) => preparedJson(one, undefined, types), withDigits);
+  if (typeName === `${GOOGLE}Any`) return preparedAny(value, types);
+  return withChildren(value, (one, name) => preparedField(one, type && fieldOf(type, name, types), types));
+}
+
+function preparedField(
+  value: unknown,
+  field: DescField | DescExtension | undefined,
+  types: Registry,
+): JsonValue {
+  // The digits of a large number would pass as base64.
+  const isBytes = field?.scalar === ScalarType.BYTES || field?.message?.typeName === `${GOOGLE}BytesValue`;
+  const prepare = (one: unknown) =>
+    isBytes ? plainNumber(one) as JsonValue : preparedJson(one, field?.message, types);
+  const hasMany = field?.fieldKind === "list" || field?.fieldKind === "map";
+  return hasMany ? withChildren(value, prepare, withDigits) : prepare(value);
+}
+
+/** An `Any` has the fields of its message, or in `value` a type of Google's that has a JSON form of its own. */
+function preparedAny(any: Readonly<Record<string, unknown>>, types: Registry): JsonValue {
+  const url = any["@type"];
+  const type = typeof url === "string" ? types.getMessage(url.slice(url.lastIndexOf("/") + 1)) : undefined;
+  return withChildren(any, (one, name) => {
+    const field = type && fieldOf(type, name, types);
+    const isWhole = name === "value" && (field === undefined || type?.typeName === `${GOOGLE}Any`);
+    return isWhole ? preparedJson(one, type, types) : preparedField(one, field, types);
+  });
+}
+
+const fieldsByName = new WeakMap<DescMessage, Map<string, DescField>>();
+
+function fieldOf(type: DescMessage, name: string, types: Registry): DescField | DescExtension | undefined {
+  let fields = fieldsByName.get(type);
+  if (fields === undefined) {
+    fields = new Map(type.fields.flatMap((one) => [[one.name, one], [one.jsonName, one]]));
+    fieldsByName.set(type, fields);
+  }
+  return fields.get(name) ?? (name.startsWith("[") ? types.getExtension(name.slice(1, -1)) : undefined);
+}
+
+/** Replaces the items of an array or the fields of an object. Any other value goes to `convertLeaf`. */
+function withChildren(
+  value: unknown,
+  convert: (child: unknown, name: string) => JsonValue,
+  convertLeaf = (leaf: unknown) => leaf as JsonValue,
+): JsonValue {
+  if (Array.isArray(value)) return value.map((one) => convert(one, ""));
+  if (!isFields(value)) return convertLeaf(value);
+  for (const name of Object.keys(value)) setField(value, name, convert(value[name], name));
+  return value as JsonValue;
+}
+
+/** Large integers become text, so that they keep their digits. */
+function withDigits(value: unknown): JsonValue {
+  const number = value instanceof WrittenNumber ? Number(value.text) : value;
+  if (!Number.isInteger(number) || Number.isSafeInteger(number)) return number as JsonValue;
+  // JavaScript writes 1152921504606847000 with these digits, but the double is 1152921504606846976.
+  return integerDigits(value) ?? (Math.abs(number as number) <= 2 ** 64 ? String(number) : number as number);
+}
+
+function withDoubles(value: unknown): JsonValue {
+  if (!(value instanceof WrittenNumber)) return withChildren(value, withDoubles);
+  const number = Number(value.text);
+  const digits = integerDigits(value);
+  if (Number.isFinite(number) && (digits === undefined || BigInt(digits) === BigInt(number))) return number;
+  throw new SchemaError(`${quoted(value)} does not fit the double of a ${GOOGLE}Value; put it in quotes`);
+}
+
+function integerDigits(value: unknown): string | undefined {
+  return value instanceof WrittenNumber ? /^(-?\d+)(?:\.0+)?$/.exec(value.text)?.[1] : undefined;
+}
+
+/** The library reads February 30 as a day in March, and "1s500ms" as one second. */
+function checkTime(text: string, typeName: string): void {
+  if (typeName === `${GOOGLE}Duration` && !DURATION.test(text)) {
+    throw new SchemaError(`invalid ${typeName} ${quoted(text)}; wanted seconds such as "1.5s"`);
+  }
+  if (typeName !== `${GOOGLE}Timestamp`) return;
+  const day = text.slice(0, 10);
+  const midnight = new Date(`${day}T00:00:00Z`);
+  if (Number.isNaN(midnight.getTime()) || !midnight.toISOString().startsWith(day)) {
+    throw new SchemaError(`invalid ${typeName} ${quoted(text)}; wanted a date that exists, as in RFC 3339`);
+  }
+}
