@@ -51,7 +51,13 @@ export function deleteVersion(
   };
 }
 
+/** Throws while a softly deleted schema refers to one of them: its records need these types. */
 function forGood(versions: readonly StoredSchema[], { state }: Basis): RegistryRecord[] {
+  const leaving = new Set(versions);
+  for (const { subject, version } of versions) {
+    const isNeeded = state.referrers(subject, version, "only").some((one) => !leaving.has(one));
+    if (isNeeded) throw refusals.referencedByDeleted(subject, version);
+  }
   return [
     ...versions.map(({ subject, version }) => ({ type: "SCHEMA", subject, version, value: null }) as const),
     state.usedIds,

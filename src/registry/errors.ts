@@ -78,6 +78,11 @@ export const refusals = {
       42206,
       `One or more references exist to the schema {magic=1,keytype=SCHEMA,subject=${subject},version=${version}}.`,
     ),
+  referencedByDeleted: (subject: string, version: Shown) =>
+    new RegistryError(
+      42206,
+      `A softly deleted schema refers to version ${version} of subject '${subject}'; delete that schema permanently first.`,
+    ),
   invalidSubject: (subject: string) =>
     new RegistryError(42208, `The specified subject '${subject}' is not a valid subject.`),
   invalidRules: (why: string) => new RegistryError(42210, why),

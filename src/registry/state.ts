@@ -273,10 +273,14 @@ export class RegistryState {
     if (this.#byGuid !== null) { for (const guid of guidsOf(schema)) this.#byGuid.get(guid)?.delete(schema); }
     if (versions.length === 0) this.#subjects.delete(subject);
     const name = contextOf(subject);
-    const { byId } = this.#context(name);
+    const { byId, idOf } = this.#context(name);
     const same = byId.get(schema.id)!.filter((one) => one !== schema);
     if (same.length > 0) byId.set(schema.id, same);
     else byId.delete(schema.id);
+    // Its references may now be replaced. The same text would then be another schema, which needs another id.
+    if (same.length === 0 && schema.references.length > 0 && idOf.get(contentKey(schema)) === schema.id) {
+      idOf.delete(contentKey(schema));
+    }
     for (const reference of schema.references) {
       const key = referenceKey({ ...reference, subject: subjectSeenFrom(name, reference.subject) });
       this.#referrers.get(key)?.delete(schema);

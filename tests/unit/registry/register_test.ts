@@ -98,6 +98,34 @@ Deno.test("registry: references are resolved, and what is used cannot be deleted
   assert.deepEqual(await registry.change((basis) => deleteSubject("base", basis, false)), [1]);
 });
 
+Deno.test("registry: an id never comes to mean a schema with other referenced types", async () => {
+  const { add, registry } = world();
+  const remove = (subject: string, isPermanent: boolean) =>
+    registry.change((basis) => deleteSubject(subject, basis, isPermanent));
+  const references = [{ name: "Base", subject: "base", version: 1 }];
+  await add("base", "cents");
+  assert.deepEqual(await add("user", "@Base", { references }), [2, 1]);
+  await remove("user", false);
+  assert.deepEqual(await add("user", "@Base", { references }), [2, 2], "a soft delete keeps the id");
+  await remove("user", false);
+  await remove("base", false);
+  await refused(42206, remove("base", true), /softly deleted schema refers to version 1 of subject 'base'/);
+  await refused(42206, registry.change((basis) => deleteVersion("base", 1, basis, true)));
+  await remove("user", true);
+  await remove("base", true);
+  assert.deepEqual(await add("base", "euros"), [3, 1]);
+  assert.deepEqual(await add("user", "@Base", { references }), [4, 1]);
+});
+
+Deno.test("registry: versions that refer to each other are deleted permanently with their subject", async () => {
+  const { add, registry } = world();
+  await registry.change((basis) => changeConfig("a", { compatibilityLevel: "NONE" }, basis));
+  await add("a", "x");
+  await add("a", "@A", { references: [{ name: "A", subject: "a", version: 1 }] });
+  for (const version of [2, 1]) await registry.change((basis) => deleteVersion("a", version, basis, false));
+  assert.deepEqual(await registry.change((basis) => deleteSubject("a", basis, true)), [1, 2]);
+});
+
 Deno.test("registry: a circle of references is refused", async () => {
   const { add, registry } = world();
   await registry.change((basis) => changeMode(null, "IMPORT", basis, true));
