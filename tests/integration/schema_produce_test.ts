@@ -221,3 +221,19 @@ Deno.test("cli produce, consume: the rights on a topic are enough for its schema
   await done("user", "produce t --schema t-value --password-file -", `u\n{"id":3}\n`);
   assert.equal(await done("user", "consume t --from -1 --exit"), `{"id":3}\n`);
 });
+
+Deno.test("cli produce: warns when readers would take the id for a schema of another context", async () => {
+  await using node = await startRestNode();
+  await using shell = await shellFor(node);
+  await shell.done("schema register other-value DIR/order.json");
+  await shell.done("schema register :.team:a-value DIR/order.avsc");
+  const produce = (topic: string) =>
+    runCommand(["produce", topic, "--schema", ":.team:a-value"], {
+      env: { SLUICE_BOOTSTRAP: bootstrapOf(node.address) },
+      input: `{"id": 7}\n`,
+    });
+  const [own, foreign] = [await produce("a"), await produce("b")];
+  assert.deepEqual([own.code, foreign.code], [0, 0]);
+  assert.doesNotMatch(own.stderr, /warning/);
+  assert.match(foreign.stderr, /id 1 of ":.team:a-value" is also the id of a schema in another context/);
+});

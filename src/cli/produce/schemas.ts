@@ -4,9 +4,10 @@ import type { Cluster } from "../../client/cluster.ts";
 import type { ProducerRecord } from "../../client/producer/options.ts";
 import { UsageError } from "../../core/errors.ts";
 import { checkWriter, encoded, type Writer } from "../../registry/fence/record_encoder.ts";
+import { contextOf, DEFAULT_CONTEXT } from "../../registry/subjects.ts";
 import { SchemaError } from "../../schemas/schema.ts";
 import type { RecordPart } from "../../schemas/wire_format.ts";
-import type { CliContext } from "../context.ts";
+import { type CliContext, sayLine } from "../context.ts";
 import { CommandError } from "../exit.ts";
 import { schemaOfFile } from "../schema/file_schema.ts";
 import { openSchemasLater } from "../schema/later_sources.ts";
@@ -45,6 +46,19 @@ export class RecordWriter {
       throw error instanceof SchemaError ? new UsageError(error.message) : error;
     });
     this.#writers.set(part, writer);
+    if (contextOf(name) !== DEFAULT_CONTEXT) await this.#warnOfOtherSchema(name, writer, part);
+  }
+
+  /** A record has the id of its schema but not the context, so readers may find another schema. */
+  async #warnOfOtherSchema(subject: string, { id, schema }: Writer, part: RecordPart): Promise<void> {
+    const { topic } = this.#options;
+    const read = await this.#schemas.find(id, { topic, part });
+    if (read === null || JSON.stringify(read.schema.source) === JSON.stringify(schema.source)) return;
+    await sayLine(
+      this.#context,
+      `warning: id ${id} of "${subject}" is also the id of a schema in another context; ` +
+        `readers of "${topic}" use that one unless they are given the context or the schema`,
+    );
   }
 
   /** The schema of a file; one that the subject has already keeps its id. */
