@@ -23,7 +23,7 @@ export async function closeCleanly(log: PartitionLog, parts: LogParts): Promise<
     if (epochs.isUnsaved(logEndOffset)) {
       await context.disk.writeFileAtomic(join(directory, LEADER_EPOCH_CHECKPOINT), epochs.encode());
     }
-    await log.saveInventory();
+    await parts.inventory.close();
     if (log.clean) return true;
     active.closeTimeIndex();
     await active.saveIndexes({ sync: true });

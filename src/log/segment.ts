@@ -73,6 +73,8 @@ export class Segment implements Poolable {
   firstTimestamp: Long = NO_TIMESTAMP;
   /** The largest timestamp, -1 when there is none; NaN while it has not been read from the index. */
   maxTimestamp: Long = NO_TIMESTAMP;
+  /** True while {@link maxTimestamp} comes from the time index alone, which has no checksum. */
+  isTimeUnchecked = false;
   /** The last offset of the first batch with {@link maxTimestamp}. */
   maxTimestampOffset: number;
   /** Null while the indexes of a sealed segment are not loaded. */
@@ -285,6 +287,7 @@ export class Segment implements Poolable {
     this.firstTimestamp = NO_TIMESTAMP;
     this.maxTimestamp = NO_TIMESTAMP;
     this.maxTimestampOffset = this.baseOffset;
+    this.isTimeUnchecked = false;
     this.#bytesSinceIndexEntry = 0;
   }
 
@@ -301,10 +304,15 @@ export class Segment implements Poolable {
     if (offsets === null || times === null) return false;
     // Where no record has a timestamp the file is rightly empty, as those that were built will tell.
     if (times.count === 0 && offsets.count > 0 && !this.indexesBuilt) return false;
-    this.maxTimestamp = times.lastTimestamp;
-    this.maxTimestampOffset = times.lastOffset;
+    this.#takeTimeFrom(times);
     this.useIndexes({ offsets, times });
     return true;
+  }
+
+  #takeTimeFrom({ lastTimestamp, lastOffset }: TimeIndex): void {
+    this.isTimeUnchecked ||= lastTimestamp !== this.maxTimestamp;
+    this.maxTimestamp = lastTimestamp;
+    this.maxTimestampOffset = lastOffset;
   }
 
   /** Nothing is appended any more from now on. */
@@ -332,8 +340,7 @@ export class Segment implements Poolable {
       if (!isWhole || file.readNow(entry, file.size - entry.length) < entry.length) return false;
       const last = TimeIndex.decode(this.baseOffset, entry);
       if (last === null) return false;
-      this.maxTimestamp = last.lastTimestamp;
-      this.maxTimestampOffset = last.lastOffset;
+      this.#takeTimeFrom(last);
       return true;
     } finally {
       file.close();

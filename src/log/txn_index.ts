@@ -7,11 +7,13 @@
 import { assert } from "../core/assert.ts";
 import { ByteWriter } from "../core/bytes.ts";
 import { partitionPoint } from "../core/lists.ts";
+import { crc32c } from "../records/crc32c.ts";
 import { TXN_INDEX_ENTRY_BYTES, txnIndexEntries, type TxnIndexEntry } from "./inspect/index_entries.ts";
 
 export class TxnIndex {
   /** In the order of their markers. */
   readonly #entries: TxnIndexEntry[] = [];
+  #crc: number | null = null;
 
   get count(): number {
     return this.#entries.length;
@@ -19,6 +21,11 @@ export class TxnIndex {
 
   get entries(): readonly TxnIndexEntry[] {
     return this.#entries;
+  }
+
+  /** The checksum of the file, whose format has none; 0 without entries. */
+  get crc(): number {
+    return this.#crc ??= this.count === 0 ? 0 : crc32c(this.encode());
   }
 
   at(entry: number): TxnIndexEntry {
@@ -30,6 +37,7 @@ export class TxnIndex {
     const last = this.#entries.at(-1);
     assert(last === undefined || lastOffset > last.lastOffset, "the markers of aborted transactions ascend");
     this.#entries.push({ producerId, firstOffset, lastOffset, lastStableOffset });
+    this.#crc = null;
   }
 
   /** The number of the first entry whose marker is at or behind `offset`; the count when there is none. */
@@ -40,6 +48,7 @@ export class TxnIndex {
   /** Drops the entries whose markers are at or behind `offset`. */
   truncateToOffset(offset: number): void {
     this.#entries.length = this.ceiling(offset);
+    this.#crc = null;
   }
 
   /** The content of the file. */

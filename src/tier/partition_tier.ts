@@ -11,6 +11,7 @@ import type { PartitionLog } from "../log/partition_log.ts";
 import { recordInBatches, type TimestampSearch } from "../log/read/list_offsets.ts";
 import type { RetentionClock } from "../log/retention/retention_clock.ts";
 import type { Platform } from "../platform/platform.ts";
+import { BatchCursor } from "../records/batch.ts";
 import { DiskRelease } from "./disk_release.ts";
 import { fieldsOfId } from "./history/history.ts";
 import { continueBehindStore, discardDiverging } from "./history/reconcile.ts";
@@ -468,6 +469,14 @@ export class PartitionTier {
         ...range,
       });
     }
+  }
+
+  /** Verified batches from `offset` on, for the repair of the disk's copy. Throws StoreError. */
+  async batchesFrom(offset: number): Promise<Uint8Array> {
+    const { bytes } = await this.#loader.load(offset, undefined);
+    const cursor = new BatchCursor(bytes);
+    while (cursor.next()) if (cursor.lastOffset >= offset) return bytes.subarray(cursor.at);
+    return bytes.subarray(0, 0);
   }
 
   /** The first record whose timestamp is at or after `timestampMs`, of those that are in the store only. */

@@ -2,6 +2,7 @@
 
 import assert from "node:assert/strict";
 import { batches } from "../../src/records/batch.ts";
+import { batch } from "./batches.ts";
 import { runCommand } from "./command.ts";
 
 /** The paths of the segments in a log's directory, ascending. */
@@ -50,5 +51,11 @@ export async function consumed(bootstrap: string, topic: string): Promise<string
   return (await sluice(bootstrap, `consume ${topic} --from start --exit`)).split("\n").slice(0, -1);
 }
 
-/** Settings of a topic whose segments hold three batches each. */
+/** A batch of ten numbers. Its time is later than that of the numbers before, which {@link SMALL_SEGMENTS} needs. */
+export function tenFrom(from: number): Uint8Array {
+  const timestamp = Date.now() - 1000 + from;
+  return batch(numbers(from, from + 10).map((value) => ({ value, timestamp })));
+}
+
+/** Settings of a topic whose segments hold three batches each: then their time index is full. */
 export const SMALL_SEGMENTS = { "segment.index.bytes": "24", "index.interval.bytes": "0" };

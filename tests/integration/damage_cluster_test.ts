@@ -2,7 +2,6 @@
 
 import assert from "node:assert/strict";
 import { metadata } from "../../src/protocol/messages/03_metadata.ts";
-import { batch } from "../harness/batches.ts";
 import { startCluster, type TestCluster } from "../harness/cluster.ts";
 import { runCommand } from "../harness/command.ts";
 import {
@@ -13,6 +12,7 @@ import {
   segmentsIn,
   sluice,
   SMALL_SEGMENTS,
+  tenFrom,
 } from "../harness/damage.ts";
 import { becomes, eventually } from "../harness/eventually.ts";
 import { produceTo } from "../harness/requests.ts";
@@ -63,9 +63,9 @@ async function fill(
   });
   await untilInSync(cluster, topic, replicas);
   using client = await cluster.connect(replicas[0]!);
-  await eventually(async () => void await produceTo(client, { topic }, batch(numbers(0, 10))));
+  await eventually(async () => void await produceTo(client, { topic }, tenFrom(0)));
   for (let from = 10; from < COUNT; from += 10) {
-    await produceTo(client, { topic }, batch(numbers(from, from + 10)));
+    await produceTo(client, { topic }, tenFrom(from));
   }
 }
 

@@ -13,6 +13,7 @@ import {
   segmentsIn,
   sluice,
   SMALL_SEGMENTS,
+  tenFrom,
 } from "../harness/damage.ts";
 import { becomes, eventually } from "../harness/eventually.ts";
 import { createTopic, offsetOf, produceTo, tryProduce } from "../harness/requests.ts";
@@ -27,7 +28,7 @@ async function fill(broker: BrokerProcess, topics: readonly string[], configs = 
   for (const topic of topics) {
     await createTopic(client, topic, { configs: { ...SMALL_SEGMENTS, ...configs } });
     for (let from = 0; from < COUNT; from += 10) {
-      await produceTo(client, { topic }, batch(numbers(from, from + 10)));
+      await produceTo(client, { topic }, tenFrom(from));
     }
   }
 }
@@ -118,14 +119,14 @@ Deno.test("damage: a segment that is put back from a backup ends its report", as
   await using broker = await startBroker();
   await fill(broker, ["t"]);
   await broker.stop();
-  const path = segments(broker, "t")[1]!;
-  const bytes = Deno.readFileSync(path);
-  removeSegment(path);
+  const files = segments(broker, "t").filter((_, index) => index % 2 === 0)
+    .map((path) => ({ path, bytes: Deno.readFileSync(path) }));
+  for (const { path } of files) removeSegment(path);
   await broker.start();
   const bootstrap = bootstrapOf(broker.address);
-  assert.deepEqual(await consumed(bootstrap, "t"), without(30, 60));
+  assert.deepEqual(await consumed(bootstrap, "t"), [...numbers(30, 60), ...numbers(90, COUNT)]);
   await broker.stop();
-  Deno.writeFileSync(path, bytes);
+  for (const { path, bytes } of files) Deno.writeFileSync(path, bytes);
   await broker.start();
   assert.deepEqual(await consumed(bootstrap, "t"), numbers(0, COUNT));
   assert.doesNotMatch((await runCommand(["doctor", "-b", bootstrap])).stdout, /records of/);
@@ -150,6 +151,18 @@ Deno.test("damage: segments that remote storage has are read from there", async 
       "records of all-0: broker 1 has lost offsets 90 to 109",
     ],
   );
+});
+
+Deno.test("damage: a segment and its stored copy with one flipped bit each give all records", async () => {
+  const folder = temporaryDirectory();
+  await using broker = await startBroker({ configs: tieredNode(folder) });
+  await fill(broker, ["t"], { "remote.storage.enable": "true", "local.retention.ms": "3600000" });
+  await becomes(() => storedFiles(folder, ".rsm-manifest").length, 3);
+  await broker.stop();
+  flipBit(segments(broker, "t")[1]!, 2);
+  flipBit(storedFiles(folder, ".log").find((path) => path.includes("030-"))!, 0);
+  await broker.start();
+  assert.deepEqual(await consumed(bootstrapOf(broker.address), "t"), numbers(0, COUNT));
 });
 
 Deno.test("damage: an offline log of a single node takes records again when the cause is gone", async () => {

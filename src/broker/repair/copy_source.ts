@@ -7,9 +7,12 @@ import type { OffsetRange } from "../../log/damage/integrity.ts";
 import { isPlaceholder } from "../../log/damage/placeholder.ts";
 import type { Copy } from "../../log/damage/segment_repair.ts";
 import { BatchCursor, type BatchView } from "../../records/batch.ts";
+import { StoreError } from "../../tier/object_store.ts";
 import type { Partition } from "../partition.ts";
 import { commonEnd, historyOf, type OtherReplicas, type ReplicaAnswer } from "./other_replicas.ts";
 import { REPAIR_BYTES } from "./repair_reads.ts";
+
+const STORE = "remote storage";
 
 /** What one replica has at the first offsets of a range, up to `to`. */
 type Holding =
@@ -44,16 +47,51 @@ export async function findCopy(
   if (ofLeader === "gap") return noRecords(to, partition.state.leader);
   if (ofLeader === "placeholder") return { kind: "lost", to };
   const { log, tier, isLeader } = partition;
-  if (!isLeader || log.config.tier !== null && range.from < log.copiedTo) return { kind: "unknown", to };
+  if (!isLeader) return { kind: "unknown", to };
+  if (log.config.tier !== null && range.from < log.copiedTo) {
+    return await fromStore(partition, { ...range, to });
+  }
   const isStoreHeard = log.config.tier === null || tier?.isReconciled === true;
   return { kind: isEveryoneHeard && isStoreHeard || log.integrity.isLossAccepted ? "lost" : "unknown", to };
+}
+
+/** A segment that is missing as a whole is not fetched: consumers read it from the store. */
+async function fromStore(partition: Partition, range: OffsetRange): Promise<Copy> {
+  const { log, tier } = partition;
+  const { segments, logStartOffset, copiedTo } = log;
+  const to = Math.min(range.to, copiedTo);
+  if (tier === null || segments.list[segments.indexOf(range.from)]!.sizeBytes === 0) {
+    return { kind: "unknown", to };
+  }
+  try {
+    const batches = await tier.batchesFrom(range.from);
+    const stored = {
+      ...historyOf(partition),
+      batches,
+      logStartOffset,
+      highWatermark: copiedTo,
+      missingTo: -1,
+    };
+    const held = holdingOf(partition, stored, { ...range, to });
+    if (held.kind === "batches") return { ...held, kind: "found", origin: STORE };
+    if (held.kind === "gap") return { kind: "found", to: held.to, batches: new Uint8Array(0), origin: STORE };
+    if (held.kind === "placeholder") return { kind: "lost", to: held.to };
+  } catch (error) {
+    // The tier reports a damaged object, and the next attempt asks again.
+    if (!(error instanceof StoreError)) throw error;
+  }
+  return { kind: log.integrity.isLossAccepted ? "lost" : "unknown", to };
 }
 
 function noRecords(to: number, id: number): Copy {
   return { kind: "found", to, batches: new Uint8Array(0), origin: `broker ${id}` };
 }
 
-function holdingOf(partition: Partition, answer: ReplicaAnswer, { from, to }: OffsetRange): Holding {
+function holdingOf(
+  partition: Partition,
+  answer: Omit<ReplicaAnswer, "id">,
+  { from, to }: OffsetRange,
+): Holding {
   const { log } = partition;
   const upTo = (offset: number) => offset > from ? Math.min(offset, to) : to;
   if (from < answer.logStartOffset) return { kind: "nothing", to: upTo(answer.logStartOffset) };

@@ -191,13 +191,13 @@ export class DamagedReplicas {
   }
 }
 
-/** Gives up the segments up to the last damaged one that the store has: consumers read them from there. */
+/** Gives up the segments up to the last missing one that the store has: consumers read them from there. */
 function leaveToStore(log: PartitionLog): void {
-  const stored = log.integrity.within({ from: log.logStartOffset, to: log.copiedTo }, "missing").at(-1);
-  if (stored === undefined || log.isBusy) return;
-  const { segments } = log;
-  const end = Math.min(log.copiedTo, log.endOf(segments.list[segments.indexOf(stored.to - 1)]!));
-  log.giveUpCopied?.(end);
+  const last = log.segments.list.findLast((segment) =>
+    segment.sizeBytes === 0 && segment.baseOffset < log.copiedTo &&
+    log.integrity.within({ from: segment.baseOffset, to: log.endOf(segment) }, "missing").length > 0
+  );
+  if (last !== undefined && !log.isBusy) log.giveUpCopied?.(Math.min(log.copiedTo, log.endOf(last)));
 }
 
 /** The offsets that a log lacks, ascending. */

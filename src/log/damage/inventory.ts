@@ -1,7 +1,8 @@
 /**
  * The inventory of a log: a file beside its segments that lists the closed ones with their sizes, and the known damage.
- * A start compares it with the directory, and so notices missing records without reading any. A log with one segment
- * and no damage has none. Kafka ignores the file.
+ * A start compares it with the directory, and so notices missing records without reading any. It also has the checksums
+ * of the indexes of aborted transactions. A log with one segment, no damage and no such index has none. Kafka ignores
+ * the file.
  *
  * It never promises more than a crash can leave. A segment is added when it is durable. A truncation saves the file
  * before it cuts. Retention and compaction rename a segment to `.deleted`, which records their decision, and remove
@@ -24,13 +25,16 @@ export interface Holdings extends SavedDamage {
   readonly closed: readonly { readonly baseOffset: number; readonly sizeBytes: number }[];
   /** The segment behind them, and the log end offset when the file was saved; that part may not be durable. */
   readonly open: { readonly baseOffset: number; readonly writtenTo: number } | null;
+  /** The segments with aborted transactions. The checksum for the open one is that of the last clean stop. */
+  readonly aborted: readonly { readonly baseOffset: number; readonly crc: number }[];
 }
 
 /** In the format of Kafka's checkpoint files, with a word and two numbers on each line. */
-function encodeHoldings({ closed, open, ranges, expectedEnd }: Holdings): Uint8Array {
+function encodeHoldings({ closed, open, aborted, ranges, expectedEnd }: Holdings): Uint8Array {
   return encodeCheckpoint([
     ...closed.map(({ baseOffset, sizeBytes }) => `closed ${baseOffset} ${sizeBytes}`),
     ...open === null ? [] : [`open ${open.baseOffset} ${open.writtenTo}`],
+    ...aborted.map(({ baseOffset, crc }) => `aborted ${baseOffset} ${crc}`),
     ...ranges.map(({ kind, from, to }) => `${kind} ${from} ${to}`),
     ...expectedEnd === 0 ? [] : [`end ${expectedEnd} 0`],
   ]);
@@ -39,6 +43,7 @@ function encodeHoldings({ closed, open, ranges, expectedEnd }: Holdings): Uint8A
 /** Throws DecodeError. */
 export function decodeHoldings(bytes: Uint8Array): Holdings {
   const closed: Holdings["closed"][number][] = [];
+  const aborted: Holdings["aborted"][number][] = [];
   const ranges: DamagedRange[] = [];
   let open: Holdings["open"] = null;
   let expectedEnd = 0;
@@ -47,6 +52,7 @@ export function decodeHoldings(bytes: Uint8Array): Holdings {
     const kind = DAMAGE_KINDS.find((one) => one === word);
     if (kind !== undefined) ranges.push({ kind, from: first, to: second });
     else if (word === "end") expectedEnd = first;
+    else if (word === "aborted") aborted.push({ baseOffset: first, crc: second });
     else if (open !== null || first <= (closed.at(-1)?.baseOffset ?? -1)) {
       throw new DecodeError(`read inventory: segment ${first} is out of order`);
     } else if (word === "closed") closed.push({ baseOffset: first, sizeBytes: second });
@@ -56,7 +62,7 @@ export function decodeHoldings(bytes: Uint8Array): Holdings {
   if (closed.length > 0 && open === null) {
     throw new DecodeError("read inventory: the open segment is missing");
   }
-  return { closed, open, ranges, expectedEnd };
+  return { closed, open, aborted, ranges, expectedEnd };
 }
 
 /** Keeps the inventory of an open log up to date. */
@@ -66,6 +72,7 @@ export class Inventory {
   #writes: SharedRuns | null = null;
   /** The content of the file; null when there is none. */
   #saved: Holdings | null;
+  #isClosing = false;
 
   constructor(log: PartitionLog, parts: Pick<LogParts, "flusher">, saved: Holdings | null) {
     this.#log = log;
@@ -79,8 +86,9 @@ export class Inventory {
     if (!isRepairable) return false;
     const saved = this.#saved;
     const hasNoDamage = integrity.ranges.length === 0 && integrity.expectedEnd === 0;
-    if (saved === null) return !hasNoDamage || segments.count > 1 && this.#holdings().closed.length > 0;
+    if (saved === null && hasNoDamage && segments.count === 1 && !this.#isClosing) return false;
     const now = this.#holdings();
+    if (saved === null) return !hasNoDamage || now.closed.length + now.aborted.length > 0;
     const { open } = saved;
     const hasGrown = open !== null && open.baseOffset === now.open?.baseOffset &&
       open.writtenTo <= now.open.writtenTo;
@@ -91,6 +99,12 @@ export class Inventory {
   save(): Promise<void> {
     if (this.#writes === null && !this.isUnsaved) return Promise.resolve();
     return (this.#writes ??= new SharedRuns(() => this.#write())).run();
+  }
+
+  /** The same for a log to which nothing is appended any more. */
+  close(): Promise<void> {
+    this.#isClosing = true;
+    return this.save();
   }
 
   async #write(): Promise<void> {
@@ -117,9 +131,15 @@ export class Inventory {
     const settled = list.filter((_, index) => (list[index + 1]?.baseOffset ?? Infinity) <= settledOffset);
     const baseOffset = list[settled.length]?.baseOffset ?? logEndOffset;
     const isEmpty = settled.length === 0 && logEndOffset <= baseOffset;
+    const aborted = (this.#isClosing ? list : settled)
+      .map(({ baseOffset, abortedTxns }) => ({ baseOffset, crc: abortedTxns?.crc ?? 0 }))
+      .filter(({ crc }) => crc !== 0);
+    // Without it the file would have to be saved at every start.
+    const ofOpen = this.#isClosing ? [] : this.#saved?.aborted.filter((one) => one.baseOffset === baseOffset);
     return {
       closed: settled.map(({ baseOffset, sizeBytes }) => ({ baseOffset, sizeBytes })),
       open: isEmpty ? null : { baseOffset, writtenTo: logEndOffset },
+      aborted: [...aborted, ...ofOpen ?? []],
       ranges,
       expectedEnd,
     };

@@ -7,7 +7,7 @@ import { type BatchView, NO_PRODUCER_ID, setMaxTimestamp } from "../../records/b
 import { BatchBuilder } from "../../records/batch_builder.ts";
 import type { OffsetRange } from "./integrity.ts";
 
-/** Marks a placeholder, and lets retention remove it as soon as the records before it are gone. */
+/** Marks a placeholder, and lets retention remove it once its loss is accepted and the records before it are gone. */
 const TIMESTAMP_MS = 0;
 
 export function placeholderFor({ from, to }: OffsetRange, partitionLeaderEpoch: number): Uint8Array {

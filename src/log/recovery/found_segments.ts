@@ -83,6 +83,24 @@ export class FoundSegments {
     return findings;
   }
 
+  /** Drops the indexes of aborted transactions that differ from the inventory, so that they are built again. */
+  compareAborted(
+    { closed, aborted }: Holdings,
+    { cleanShutdown }: { readonly cleanShutdown: boolean },
+  ): void {
+    const crcs = new Map(aborted.map(({ baseOffset, crc }) => [baseOffset, crc]));
+    const sizes = new Map(closed.map(({ baseOffset, sizeBytes }) => [baseOffset, sizeBytes]));
+    for (const segment of this.list) {
+      const { baseOffset, sizeBytes, abortedTxns } = segment;
+      const isListed = sizes.has(baseOffset)
+        ? sizes.get(baseOffset) === sizeBytes
+        : cleanShutdown && crcs.has(baseOffset);
+      if (!isListed || abortedTxns === null || abortedTxns.crc === (crcs.get(baseOffset) ?? 0)) continue;
+      segment.abortedTxns = null;
+      this.#reportRebuilt(`builds ${segment.path(TXN_INDEX_SUFFIX)} anew: it is missing or has changed`);
+    }
+  }
+
   /** Throws DiskError. */
   removeDeleted(): void {
     for (const path of this.#deleted) this.#context.disk.remove(path);

@@ -85,6 +85,7 @@ function* openFound(context: LogContext, found: FoundSegments, options: OpenLogO
   const findings = holdings === null
     ? NO_FINDINGS
     : found.compare(holdings, { ...options, epochs: savedEpochs, isAllWritten });
+  if (holdings !== null) found.compareAborted(holdings, options);
   const { log, opened } = yield* assemble(context, found, {
     ...{ ...options, epochs, holdings },
     recoveryPoint: Math.max(recoveryPoint, findings.settledOffset),

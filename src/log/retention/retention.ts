@@ -4,13 +4,16 @@
  * store, this is the retention of the disk.
  */
 
+import type { Long } from "../../core/long.ts";
 import { runSteps } from "../../core/runner.ts";
 import { type Steps, waitFor } from "../../core/steps.ts";
 import { DiskError } from "../../platform/disk.ts";
+import { isReported, overlaps } from "../damage/integrity.ts";
 import { LOG_SUFFIX } from "../file_names.ts";
 import { refuseFailure } from "../log_appender.ts";
 import { largestTimestamp } from "../read/list_offsets.ts";
 import type { PartitionLog } from "../partition_log.ts";
+import { scanBatches } from "../recovery/segment_scan.ts";
 import { firstTimestampOf } from "../roll_policy.ts";
 import { isAboutRemoved, type Segment } from "../segment.ts";
 import type { RetentionClock } from "./retention_clock.ts";
@@ -89,8 +92,9 @@ function* endOfOld(log: PartitionLog, limitMs: number): Steps<number> {
   let end = 0;
   for (const segment of [...log.segments.list]) {
     if (!mayGo(log, segment)) break;
-    // The age of missing records is unknown: they go with later ones that are too old.
-    if ((log.integrity.unreadableFrom(segment.baseOffset)?.from ?? Infinity) < log.endOf(segment)) continue;
+    // The age of missing records is unknown, and a backup may bring them back: they go with later ones that are too old.
+    const span = { from: segment.baseOffset, to: log.endOf(segment) };
+    if (log.integrity.ranges.some((range) => isReported(range) && overlaps(range, span))) continue;
     if ((yield* waitFor((isTiered(log) ? writtenMs : newestMs)(log, segment))) >= limitMs) break;
     end = log.endOf(segment);
     yield;
@@ -130,13 +134,30 @@ function endOfExcess(log: PartitionLog, excessBytes: number): number {
  * records have no timestamps that of the last write.
  */
 export async function newestMs(log: PartitionLog, segment: Segment): Promise<number> {
-  const largestMs = await largestTimestamp(log, segment);
+  let largestMs = await largestTimestamp(log, segment);
+  if (segment.isTimeUnchecked && segment.sealed) largestMs = await checkedTimestamp(log, segment);
   const timestampMs = largestMs >= 0 ? largestMs : firstTimestampOf(segment);
   return timestampMs >= 0 ? Number(timestampMs) : log.context.disk.modifiedMs(segment.path(LOG_SUFFIX));
 }
 
+/** Compares a time index with the last batches of its segment, because a wrong one would make them expire. */
+async function checkedTimestamp(log: PartitionLog, segment: Segment): Promise<Long> {
+  const { segments, config, context } = log;
+  const { offsets } = await segments.ensureIndexes(segment, config.indexIntervalBytes);
+  let isWrong = false;
+  const scan = scanBatches(segment, {
+    from: offsets.positionFor(log.endOf(segment)),
+    headersOnly: true,
+    onBatch: (batch) => !(isWrong = batch.recordsCount > 0 && batch.maxTimestamp > segment.maxTimestamp),
+  });
+  const { fault } = await runSteps(scan, { loop: context, what: "log: retention" });
+  if (isWrong || fault !== null) await segments.rebuildIndexes(segment, config.indexIntervalBytes);
+  segment.isTimeUnchecked = false;
+  return segment.maxTimestamp;
+}
+
 /**
- * The same, but at most the time of the segment's last write. The disk of a tiered log goes by it: records with
+ * The same as {@link newestMs}, but at most the time of the segment's last write. The disk of a tiered log goes by it: records with
  * timestamps in the future would stay there although the store has them.
  */
 export async function writtenMs(log: PartitionLog, segment: Segment): Promise<number> {

@@ -6,25 +6,31 @@ import { repairSegments } from "../../../../src/log/damage/segment_repair.ts";
 import { INVENTORY, offsetPath, SEGMENT_FILE_SUFFIXES } from "../../../../src/log/file_names.ts";
 import type { PartitionLog } from "../../../../src/log/partition_log.ts";
 import { abortedTransactions } from "../../../../src/log/producers/aborted_transactions.ts";
+import { enforceRetention, newestMs } from "../../../../src/log/retention/retention.ts";
 import { txnMarkerBatch } from "../../../../src/records/txn_marker.ts";
 import { CrashDisk } from "../../../harness/crash_disk.ts";
 import { appended, appendValues, batchOf, openTinyLog, readAll } from "../../../harness/log_world.ts";
 
 const DIRECTORY = "/data/t-0";
 
-/** A closed log of several segments, with an aborted transaction that ends in the second one. */
-async function closedLog() {
-  const disk = new CrashDisk();
-  const { log } = await openTinyLog(disk, { isRepairable: true });
+/** Appends an aborted transaction, with other records before its marker. */
+function abortOne(log: PartitionLog, others: number): void {
   const producer = { producerId: 7, producerEpoch: 0 };
   appended(
     log.append(batchOf(["aborted"], { ...producer, baseSequence: 0, isTransactional: true }), {
       leaderEpoch: 0,
     }),
   );
-  appendValues(log, 16);
+  appendValues(log, others);
   const abort = txnMarkerBatch({ ...producer, coordinatorEpoch: 0, committed: false, timestamp: 1000 });
   appended(log.append(abort, { leaderEpoch: 0, origin: "coordinator" }));
+}
+
+/** A closed log of several segments, with an aborted transaction that ends in the second one. */
+async function closedLog() {
+  const disk = new CrashDisk();
+  const { log } = await openTinyLog(disk, { isRepairable: true });
+  abortOne(log, 16);
   appendValues(log, 30);
   const all = await readAll(log);
   const bases = log.segments.list.map(({ baseOffset }) => baseOffset);
@@ -66,6 +72,58 @@ Deno.test("a missing segment is refused, and comes back with its aborted transac
   assert.deepEqual(again.events, []);
   const aborted = abortedTransactions(again.log, 0, { endOffset: 1 });
   assert.deepEqual(aborted.map(({ firstOffset, lastOffset }) => [firstOffset, lastOffset]), [[0, 17]]);
+});
+
+Deno.test("an index of aborted transactions that is missing or changed is built again", async () => {
+  for (const isRemoved of [true, false]) {
+    const { disk, bases, reopen } = await closedLog();
+    const path = offsetPath(DIRECTORY, bases[1]!, ".txnindex");
+    if (isRemoved) disk.remove(path);
+    else disk.open(path).write(Uint8Array.of(8), 9);
+    const { log } = await reopen();
+    const aborted = abortedTransactions(log, 0, { endOffset: 1 });
+    assert.deepEqual(aborted.map(({ producerId, lastOffset }) => [producerId, lastOffset]), [[7, 17]]);
+    await log.close();
+    assert.deepEqual((await reopen()).events, []);
+  }
+});
+
+Deno.test("the same for the only segment of a log", async () => {
+  const disk = new CrashDisk();
+  const { log } = await openTinyLog(disk, { isRepairable: true });
+  abortOne(log, 0);
+  await log.close();
+  disk.remove(offsetPath(DIRECTORY, 0, ".txnindex"));
+  const options = { isRepairable: true, cleanShutdown: true, recoveryPoint: 2 };
+  for (const _ of ["rebuilt", "saved"]) {
+    const again = await openTinyLog(disk, options);
+    assert.equal(abortedTransactions(again.log, 0, { endOffset: 1 }).length, 1);
+    await again.log.close();
+  }
+  assert.deepEqual((await openTinyLog(disk, options)).events, []);
+});
+
+Deno.test("a time index that is too old does not make its records expire", async () => {
+  const { disk, bases, reopen } = await closedLog();
+  const path = offsetPath(DIRECTORY, bases[0]!, ".timeindex");
+  disk.open(path).write(new Uint8Array(disk.fileSize(path)), 0);
+  const { log, events } = await reopen();
+  const newest = Math.max(...(await readAll(log)).slice(0, bases[1]).map((one) => Number(one.maxTimestamp)));
+  assert.equal(await newestMs(log, log.segments.first), newest);
+  assert.deepEqual(events.map(({ kind }) => kind), ["rebuilt"]);
+});
+
+Deno.test("the place of a lost first segment does not expire before the loss is accepted", async () => {
+  const { bases, reopen, remove } = await closedLog();
+  remove(bases[0]!);
+  const { log } = await reopen({ highWatermark: bases.at(-1)! });
+  await repairSegments(log, answer("lost"));
+  const clock = { limitMs: () => 1 };
+  await enforceRetention(log, clock);
+  assert.equal(log.logStartOffset, 0);
+  log.integrity.acceptLoss();
+  await enforceRetention(log, clock);
+  assert.equal(log.logStartOffset, bases[1]);
 });
 
 Deno.test("a kill after a segment was found missing does not hide the gap", async () => {
