@@ -1,6 +1,7 @@
 /** `sluice demo` from outside: its laboratory, and that it leaves nothing behind whatever happens to it. */
 
 import assert from "node:assert/strict";
+import { temporaryDirectory } from "../harness/broker.ts";
 import { DemoProcess } from "../harness/demo.ts";
 import { becomes, eventually } from "../harness/eventually.ts";
 import { eventWhere } from "../harness/events.ts";
@@ -100,4 +101,15 @@ Deno.test("the demo has a stream program, which writes records with a schema", a
     assert.match(read.stdout, /^{"orders":\d+,"cents":\d+}\n/);
   });
   assert.deepEqual(await (await fetch(`${demo.url}subjects`)).json(), ["revenue-value"]);
+});
+
+Deno.test("the demo runs no program that somebody deploys, also under the name of its own", async () => {
+  await using demo = await DemoProcess.start(["--brokers", "1"]);
+  const file = `${temporaryDirectory()}/copy.ts`;
+  Deno.writeTextFileSync(file, 'import { stream } from "sluice/stream"; stream("orders").to("payments");');
+  for (const name of ["copy", "revenue"]) {
+    const { code, stderr } = await runSluice(["stream", "deploy", file, "--name", name, "-b", demo.bootstrap]);
+    assert.match(stderr, /the demo runs only its own program/);
+    assert.equal(code, 1);
+  }
 });

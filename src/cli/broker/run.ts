@@ -8,6 +8,7 @@ import type { Logger } from "../../core/logger.ts";
 import { makeEphemeralDirectory } from "../../platform/adapters/ephemeral_directory.ts";
 import { withLocalRoutes } from "../../platform/local_routes.ts";
 import { LogOutput } from "../../platform/log_output.ts";
+import type { Program } from "../../stream/deploy/programs.ts";
 import { type CliContext, ExitCode } from "../context.ts";
 import { needsSeveral } from "./cores/core_count.ts";
 import { KeptBroker } from "./cores/kept_broker.ts";
@@ -27,12 +28,15 @@ export interface Run {
   readonly lastSteps: (() => void)[];
   /** Null unless another process keeps this one, beside others on the same machine. */
   readonly kept: KeptBroker | null;
+  /** Throws for a deployed program that this node must not run. */
+  readonly checkProgram?: (program: Program) => void;
 }
 
 /** Starts a node with the settings that `load` finds, reports when it is ready, and stops it on a signal. */
 export async function runBroker(
   load: (context: CliContext) => Promise<LoadedConfig>,
   given: CliContext,
+  options: Pick<Run, "checkProgram"> = {},
 ): Promise<number> {
   const kept = KeptBroker.in(given.process);
   const context = kept === null
@@ -63,7 +67,7 @@ export async function runBroker(
     logger.error("stopping: an error that nobody handles", { error: messageOf(error), stack });
     void output.flush().then(() => process.exit(ExitCode.FAILED));
   });
-  const run: Run = { logger, directories, stopped: stop.requested, stop: stop.ask, lastSteps, kept };
+  const run: Run = { logger, directories, stopped: stop.requested, stop: stop.ask, lastSteps, kept, ...options };
   try {
     if (isSeveral) {
       const loadAgain = async () => {

@@ -23,7 +23,7 @@ export type DemoOptions = ValuesOf<typeof flags>;
 export const demoCommand = defineCommand({
   options: flags,
   description:
-    message`Runs a cluster on this machine with sample traffic, a schema, a stream program and a dashboard that can also stop, kill, freeze and cut off its nodes. Ctrl-C ends it and deletes its data. Unless it is idle, every user of this machine can deploy programs to it, which run as you.`,
+    message`Runs a cluster on this machine with sample traffic, a schema, a stream program and a dashboard that can also stop, kill, freeze and cut off its nodes. Ctrl-C ends it and deletes its data.`,
   examples: [
     ["sluice demo", "Three nodes, and a dashboard at http://127.0.0.1:8080"],
     ["sluice demo --brokers 5 --idle", "Five nodes without traffic, for one's own clients"],

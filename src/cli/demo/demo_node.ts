@@ -11,6 +11,7 @@ import { type CliContext, ExitCode } from "../context.ts";
 import { KeptProcess } from "../kept_process.ts";
 import { linesOf } from "../lines.ts";
 import { type DemoNodeSettings, SETTINGS_VARIABLE } from "./node_settings.ts";
+import { checkIsSample } from "./sample_program.ts";
 import { SeverableNetwork } from "./severable_network.ts";
 
 /** The messages of the keeper. */
@@ -30,6 +31,7 @@ export async function runDemoNode(settings: DemoNodeSettings, context: CliContex
   return await runBroker(
     (context) => loadFlags(Object.entries(settings.configs), undefined, context),
     { ...context, process: kept.process, platform: { ...platform, network } },
+    { checkProgram: checkIsSample },
   );
 }
 

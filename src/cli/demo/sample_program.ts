@@ -4,7 +4,7 @@ import type { Cluster } from "../../client/cluster.ts";
 import { formatAddress } from "../../platform/address.ts";
 import type { Http } from "../../platform/http.ts";
 import type { Address } from "../../platform/network.ts";
-import { deployment } from "../../stream/deploy/programs.ts";
+import { deployment, type Program } from "../../stream/deploy/programs.ts";
 import { createProgramTopics, storePrograms } from "../../stream/deploy/topic.ts";
 
 /** The name of the program, and of the topic that it writes. */
@@ -21,11 +21,19 @@ stream("orders")
   .to("${REVENUE}", { value: "schema" });
 `;
 
+const FLAGS = { "session-timeout": "6s" };
+
 const REVENUE_SCHEMA = {
   type: "record",
   name: "Revenue",
   fields: [{ name: "orders", type: "long" }, { name: "cents", type: "long" }],
 };
+
+/** Every user of the machine can write to the demo's topics, and a deployed program would run as the demo's user. */
+export function checkIsSample({ name, text, flags }: Program): void {
+  if (name === REVENUE && text === PROGRAM && JSON.stringify(flags) === JSON.stringify(FLAGS)) return;
+  throw new Error('the demo runs only its own program; "sluice stream run" runs others beside it');
+}
 
 /** Registers the schema at the HTTP server of a node, and deploys the program. */
 export async function deploySampleProgram(
@@ -46,5 +54,5 @@ export async function deploySampleProgram(
   const answer = await response.text();
   if (!response.ok) throw new Error(`cannot register the sample schema: ${answer}`);
   await createProgramTopics(cluster, replicas);
-  await storePrograms(cluster, deployment(REVENUE, PROGRAM, { "session-timeout": "6s" }));
+  await storePrograms(cluster, deployment(REVENUE, PROGRAM, FLAGS));
 }

@@ -23,7 +23,12 @@ const MAX_DELAY_MS = 2_147_483_647;
 /** Runs them from now on, until the host is stopped. They reach the brokers of this machine by `routes`. */
 export function startPrograms(
   node: Node,
-  { config, routes }: { readonly config: BrokerConfig; routes(): readonly LocalRoute[] },
+  { config, routes, check }: {
+    readonly config: BrokerConfig;
+    routes(): readonly LocalRoute[];
+    /** Throws for a program that must not start. */
+    readonly check: ((program: Program) => void) | undefined;
+  },
   context: CliContext,
 ): ProgramHost {
   const access = new ProgramAccess(node, config, context);
@@ -37,6 +42,7 @@ export function startPrograms(
     openClient: () => node.openClient("sluice-stream-programs"),
     onFailing: (name, isFailing) => node.noteProgram(name, isFailing),
     start: async (program, onLine) => {
+      check?.(program);
       const given = await access.of(program.deployedBy);
       return startProgram(program, given, { limits, routes: routes(), onLine }, context);
     },
