@@ -3,8 +3,8 @@
 
 /**
  * The command `sluice` as Bun links it: the line above is a script for a shell and a comment for JavaScript, so it
- * starts without Node. npm needs a plain first line for its launchers on Windows, so package.json names the command
- * twice. Bun takes the first entry, and npm the one with a folder in its name.
+ * starts without Node. Launchers on Windows need a plain first line, so package.json names the command three times.
+ * Bun takes the first entry and npm the last one; pnpm and Yarn take only the name without a folder.
  */
 
 import "./sluice.js";

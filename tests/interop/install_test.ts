@@ -4,6 +4,7 @@
  */
 
 import assert from "node:assert/strict";
+import npm from "../../package.json" with { type: "json" };
 import { temporaryDirectory } from "../harness/broker.ts";
 import { tryFeatures, tryOneRecord } from "../../scripts/trial/main.ts";
 import { exists } from "../../scripts/checks/check.ts";
@@ -182,6 +183,13 @@ Deno.test("install: Bun takes a git URL, and needs neither the checkout nor Node
   const env = { PATH: `${place.cwd}/bun/bin` };
   assert.match(await run([sluice, "--version", "--verbose"], { ...place, env }), /^sluice .*\nruntime: Bun /);
   await tryFeatures([sluice], { env });
+});
+
+Deno.test("install: pnpm and Yarn link a command that Windows can start", () => {
+  // They skip names with a folder, and their launchers for Windows call the program of the first line.
+  const linked = Object.entries(npm.bin).filter(([name]) => !name.includes("/"));
+  const firstLine = (path: string) => Deno.readTextFileSync(root + path).split("\n")[0];
+  assert.deepEqual(linked.map(([name, path]) => [name, firstLine(path)]), [["sluice", "#!/usr/bin/env node"]]);
 });
 
 Deno.test("install: npx runs a git URL without installing it", async () => {
