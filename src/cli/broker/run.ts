@@ -99,21 +99,25 @@ function withDataIn(directory: string, config: BrokerConfig): BrokerConfig {
   return withSettings(config, { "log.dirs": directory, "metadata.log.dir": null });
 }
 
+/** Signals within this time are one request: `timeout` and npx pass on a signal that the process group gets, too. */
+const SAME_SIGNAL_MS = 250;
+
 /** The first signal stops the node gracefully; the second ends the process at once. */
-function stopRequests(
-  { process }: CliContext,
+export function stopRequests(
+  { process, platform: { clock } }: CliContext,
   logger: Logger,
   { hasRestart, cleanUp }: { readonly hasRestart: boolean; cleanUp(): void },
 ): { readonly requested: Promise<string>; ask(signal: string): void; release(): void } {
   const { promise, resolve } = Promise.withResolvers<string>();
-  let asked = false;
+  let askedMs: number | null = null;
   const ask = (signal: string) => {
-    if (asked) {
+    if (askedMs !== null) {
+      if (clock.monotonicMs() - askedMs < SAME_SIGNAL_MS) return;
       logger.warn("a second signal ends the process at once", { signal });
       cleanUp();
       process.exit(ExitCode.INTERRUPTED);
     }
-    asked = true;
+    askedMs = clock.monotonicMs();
     resolve(signal);
   };
   const signals = hasRestart ? ["SIGINT", "SIGTERM"] as const : ["SIGINT", "SIGTERM", "SIGHUP"] as const;
