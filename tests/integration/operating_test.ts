@@ -131,3 +131,12 @@ Deno.test("doctor names stray folders", async () => {
   const { stdout } = await commandsFor(broker)("doctor");
   assert.match(stdout, new RegExp(`^note +stray folders of broker 1: .* in ${name}$`, "m"));
 });
+
+Deno.test("a temporary directory that is missing is named, without a stack trace", async () => {
+  const env = { TMPDIR: `${temporaryDirectory()}/missing` };
+  for (const line of ["broker --ephemeral --listen 127.0.0.1:0 --http off", "demo --http 127.0.0.1:0"]) {
+    const { code, stderr } = await runSluice(line.split(" "), { env });
+    assert.match(stderr, /make a temporary directory in \S+missing: ENOENT.*\n$/);
+    assert.equal(code, 1);
+  }
+});

@@ -11,6 +11,7 @@ import { showInPager } from "./pager.ts";
 import { cpuUsed, memoryOf } from "./process_usage.ts";
 import { runtimeDescription } from "./runtime_name.ts";
 import { tellReady } from "./service_manager.ts";
+import { makeTemporaryDirectory } from "./temporary_directory.ts";
 
 const isTyped = Deno.stdin.isTerminal();
 
@@ -108,7 +109,7 @@ export function denoProcess(): Process {
     showInPager,
     hostName: () => Deno.hostname(),
     absolutePath: (path) => resolve(path),
-    makeTemporaryDirectory: (prefix) => Deno.makeTempDirSync({ prefix }),
+    makeTemporaryDirectory,
     memory: () => memoryOf(Deno.memoryUsage()),
     cpu: cpuUsed,
   };

@@ -1,20 +1,20 @@
 /** Directories for data that ends with its broker. */
 
 import * as fs from "node:fs";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
+import { dirname, join } from "node:path";
 import process from "node:process";
 import type { Disk } from "../disk.ts";
+import { makeTemporaryDirectory } from "./temporary_directory.ts";
 
 const PREFIX = "sluice-ephemeral-";
 
 /** Creates an empty directory for the data of one broker, and removes those of killed processes. */
 export function makeEphemeralDirectory(disk: Disk): string {
-  const parent = tmpdir();
+  const path = makeTemporaryDirectory(PREFIX);
+  const parent = dirname(path);
   for (const name of fs.readdirSync(parent)) {
     if (name.startsWith(PREFIX)) removeAbandoned(join(parent, name), disk);
   }
-  const path = fs.mkdtempSync(join(parent, PREFIX));
   disk.skipSyncsIn?.(path);
   return path;
 }

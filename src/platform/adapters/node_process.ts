@@ -1,8 +1,8 @@
 /** The process in Bun and Node. */
 
 import * as fs from "node:fs";
-import { availableParallelism, hostname, tmpdir } from "node:os";
-import { join, resolve } from "node:path";
+import { availableParallelism, hostname } from "node:os";
+import { resolve } from "node:path";
 import process from "node:process";
 import { isatty, type ReadStream, type WriteStream } from "node:tty";
 import { BrokenPipeError, type InputStream, type OutputStream, type Process } from "../process.ts";
@@ -16,6 +16,7 @@ import { showInPager } from "./pager.ts";
 import { cpuUsed, memoryOf } from "./process_usage.ts";
 import { runtimeDescription } from "./runtime_name.ts";
 import { tellReady } from "./service_manager.ts";
+import { makeTemporaryDirectory } from "./temporary_directory.ts";
 
 /** Standard input, which is opened with the first read: it would keep the process alive. */
 class NodeInput implements InputStream {
@@ -113,7 +114,7 @@ export function nodeProcess(): Process {
     showInPager,
     hostName: hostname,
     absolutePath: (path) => resolve(path),
-    makeTemporaryDirectory: (prefix) => fs.mkdtempSync(join(tmpdir(), prefix)),
+    makeTemporaryDirectory,
     memory: () => memoryOf(process.memoryUsage()),
     cpu: cpuUsed,
     codeRelease: codePagesRelease,

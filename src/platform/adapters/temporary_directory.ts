@@ -1,0 +1,12 @@
+/** Directories below the system's temporary one. */
+
+import { mkdtempSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { onDisk } from "./disk_errors.ts";
+
+/** Creates an empty directory that only its owner can use. Throws `DiskError`. */
+export function makeTemporaryDirectory(prefix: string): string {
+  const parent = tmpdir();
+  return onDisk("make a temporary directory in", parent, () => mkdtempSync(join(parent, prefix)));
+}
