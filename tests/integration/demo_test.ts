@@ -108,7 +108,15 @@ Deno.test("the demo runs no program that somebody deploys, also under the name o
   const file = `${temporaryDirectory()}/copy.ts`;
   Deno.writeTextFileSync(file, 'import { stream } from "sluice/stream"; stream("orders").to("payments");');
   for (const name of ["copy", "revenue"]) {
-    const { code, stderr } = await runSluice(["stream", "deploy", file, "--name", name, "-b", demo.bootstrap]);
+    const { code, stderr } = await runSluice([
+      "stream",
+      "deploy",
+      file,
+      "--name",
+      name,
+      "-b",
+      demo.bootstrap,
+    ]);
     assert.match(stderr, /the demo runs only its own program/);
     assert.equal(code, 1);
   }

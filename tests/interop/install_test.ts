@@ -189,7 +189,10 @@ Deno.test("install: pnpm and Yarn link a command that Windows can start", () => 
   // They skip names with a folder, and their launchers for Windows call the program of the first line.
   const linked = Object.entries(npm.bin).filter(([name]) => !name.includes("/"));
   const firstLine = (path: string) => Deno.readTextFileSync(root + path).split("\n")[0];
-  assert.deepEqual(linked.map(([name, path]) => [name, firstLine(path)]), [["sluice", "#!/usr/bin/env node"]]);
+  assert.deepEqual(linked.map(([name, path]) => [name, firstLine(path)]), [[
+    "sluice",
+    "#!/usr/bin/env node",
+  ]]);
 });
 
 Deno.test("install: npx runs a git URL without installing it", async () => {

@@ -16,6 +16,8 @@ const AVRO = `echo '{"type":"record","name":"Order","fields":[{"name":"id","type
 const SEGMENT = "sluice-data/orders-0/00000000000000000000.log";
 const THREE_NODES = `${BROKER}
   for n in 2 3; do serve "sluice broker --listen 127.0.0.1:909$((n * 2)) --data-dir node-$n --join 127.0.0.1:9092"; done`;
+/** For pages that show the id of a broker, or that need a single node. */
+const ONE_BROKER = { SLUICE_BROKER_CORES: "1" };
 const OTHER_MACHINE = "needs another machine";
 
 /** A folder takes the place of the bucket, and loopback that of other hosts. */
@@ -44,7 +46,7 @@ const SCENES: Readonly<Record<string, Scene | (() => Promise<Scene>)>> = {
   },
   clients: clientsScene,
   scripting: { setup: BROKER },
-  "consumer-groups": { setup: BROKER },
+  "consumer-groups": { setup: BROKER, env: ONE_BROKER },
   retention: { setup: BROKER },
   testing: {
     setup:
@@ -66,6 +68,7 @@ const SCENES: Readonly<Record<string, Scene | (() => Promise<Scene>)>> = {
   },
   "remote-storage": {
     before: [[/--read-only-from/, `stop; rm -r sluice-data archive; ${STORED}`]],
+    replace: [[/--read-only-from/g, "--cores 1 $&"]],
   },
   buckets: { skip: [[/\.example/, OTHER_MACHINE]] },
   security: {
@@ -121,6 +124,7 @@ const SCENES: Readonly<Record<string, Scene | (() => Promise<Scene>)>> = {
     ],
   },
   migrating: {
+    env: ONE_BROKER,
     setup: "echo log.dirs=sluice-data >server.properties",
     skip: [[/^kafka-server-stop/, "kafka_takeover_test.ts stops a real Kafka"]],
     before: [[/cluster handover/, `sluice topic create __remote_log_metadata; stop; ${STORED}`]],

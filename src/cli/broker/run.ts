@@ -67,7 +67,15 @@ export async function runBroker(
     logger.error("stopping: an error that nobody handles", { error: messageOf(error), stack });
     void output.flush().then(() => process.exit(ExitCode.FAILED));
   });
-  const run: Run = { logger, directories, stopped: stop.requested, stop: stop.ask, lastSteps, kept, ...options };
+  const run: Run = {
+    logger,
+    directories,
+    stopped: stop.requested,
+    stop: stop.ask,
+    lastSteps,
+    kept,
+    ...options,
+  };
   try {
     if (isSeveral) {
       const loadAgain = async () => {

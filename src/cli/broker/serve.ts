@@ -40,7 +40,11 @@ export async function serveNode(config: BrokerConfig, run: Run, context: CliCont
   const endRelease = releaseCodeWhileIdle(process, platform);
   const routes = () => kept?.routes ?? routesTo(config, { ready, hostName: process.hostName() });
   const programs = config.get("stream.deploy.enable") && node.roles.includes("broker")
-    ? (await import("../stream/host.ts")).startPrograms(node, { config, routes, check: run.checkProgram }, context)
+    ? (await import("../stream/host.ts")).startPrograms(
+      node,
+      { config, routes, check: run.checkProgram },
+      context,
+    )
     : null;
   const ends: Promise<string | void>[] = [run.stopped, failed.promise];
   const leave = async () => await (await import("./cores/leave.ts")).leaveForGood(node, run, context);

@@ -78,7 +78,7 @@ async function checkCluster(image: MetadataImage, store: ObjectStore): Promise<T
   if (image.brokers.size > 1) {
     throw new UsageError(
       `the cluster has brokers ${[...image.brokers.keys()].join(", ")}; wanted a single node. ` +
-        `"sluice cluster remove" takes the others out`,
+        `"sluice cluster remove" takes the others out, and a start with --cores 1 those of this machine`,
     );
   }
   if (!await hasObject(store, CLUSTERS + image.clusterId)) {
