@@ -1,6 +1,6 @@
 /** Finds a cluster in its store, with nothing else at hand. */
 
-import { UsageError } from "../../core/errors.ts";
+import { DecodeError, UsageError } from "../../core/errors.ts";
 import type { LeaderEpoch, Offset, Uuid } from "../../core/ids.ts";
 import type { Loop } from "../../core/runner.ts";
 import { NO_TERM } from "../../core/store_terms.ts";
@@ -72,7 +72,7 @@ export async function findCluster(
   const metadata = newestVersion(objects, metadataFolder(clusterId), history);
   if (metadata === undefined) throw new UsageError(`the store has no metadata of cluster ${clusterId}`);
   const id = { offset: metadata.offset as Offset, epoch: metadata.epoch as LeaderEpoch };
-  const image = imageOfSnapshot(clusterId, id, decodeSnapshot(await store.get(metadata.key)));
+  const image = imageOfSnapshot(clusterId, id, await readSnapshot(store, metadata.key));
   const ofTopics = folders.filter((name) => topicIdOfFolder(name) !== null);
   const isKnown = (name: string) => image.topics.byId.get(topicIdOfFolder(name)!) !== undefined;
   const known = ofTopics.filter(isKnown);
@@ -100,6 +100,16 @@ export async function findCluster(
     ends: await readEnds(store, own.filter(({ key }) => key.startsWith(endsFolder(clusterId)))),
     leaderEpochs: leaderEpochsIn(own, { clusterId, image, partitions, history }),
   };
+}
+
+async function readSnapshot(store: ObjectStore, key: string) {
+  const bytes = await store.get(key);
+  try {
+    return decodeSnapshot(bytes);
+  } catch (error) {
+    if (!(error instanceof DecodeError)) throw error;
+    throw new DecodeError(`${key} is damaged: ${error.message}; restore this object or an earlier version`);
+  }
 }
 
 /** For a store that names no history: all its objects count. */
