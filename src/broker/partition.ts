@@ -453,7 +453,10 @@ export class Partition {
     this.#alone = state.replicas.length === SINGLE_REPLICA;
     if (this.#isElected && before?.leader !== state.leader) {
       this.#isEndCheckDue = !this.#alone && !this.log.integrity.isEndProven;
-      this.#comparedWith = NOBODY;
+      // Who allows an unclean election gives up the records of the replicas that are down.
+      const isGivenUp = state.leaderRecoveryState !== 0 &&
+        before?.lastKnownElr.includes(state.leader) === false;
+      this.#comparedWith = isGivenUp ? state.replicas : NOBODY;
     }
     this.#isLeader = this.#isElected && !this.isCutting && !this.#isPaused && !this.awaitsEndCheck;
     const at = { endOffset: this.log.logEndOffset, nowMs: this.#context.clock.monotonicMs() };

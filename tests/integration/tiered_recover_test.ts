@@ -289,7 +289,10 @@ Deno.test("recover: refuses a directory with data, and storage without a cluster
   }
   await refused(recover(free), /several clusters: choose one with --cluster, of one, two/);
   await refused(recover(free, "--cluster", "three"), /no cluster three, only one, two/);
-  await refused(recover(free, "--cluster", "one"), /2\.checkpoint is damaged: read record batch at 0: truncated/);
+  await refused(
+    recover(free, "--cluster", "one"),
+    /2\.checkpoint is damaged: read record batch at 0: truncated/,
+  );
   await refused(runCommand(["cluster", "recover", free, "--node-id", "3"]), /are for --from URL/);
   assert.deepEqual([...Deno.readDirSync(full)].map(({ name }) => name), ["meta.properties"]);
 });
