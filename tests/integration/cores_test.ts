@@ -123,6 +123,23 @@ Deno.test("cores: one signal ends all brokers in order, and their data is there 
   assert.deepEqual(await consume(broker, "t", 20), sent);
 });
 
+Deno.test("cores: a signal to all processes, as to a process group, starts no broker again", async () => {
+  await using broker = await startCores(2);
+  const [first, second] = childrenOf(broker.pid);
+  Deno.kill(second!, "SIGSTOP");
+  try {
+    broker.signal("SIGTERM");
+    await eventually(() => assert.match(broker.stderr, /stopping all brokers/));
+    Deno.kill(first!, "SIGTERM");
+    await becomes(() => runs(first!), false);
+  } finally {
+    Deno.kill(second!, "SIGCONT");
+  }
+  const { code, stderr } = await broker.ended;
+  assert.doesNotMatch(stderr, /started again/);
+  assert.equal(code, 0);
+});
+
 Deno.test("cores: a broker that is killed is started again with its id, port and records", async () => {
   await using broker = await startCores(2);
   await createTopic(broker, "t", 4);

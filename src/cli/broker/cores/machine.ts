@@ -151,8 +151,7 @@ export class Machine {
   async stop(): Promise<void> {
     this.#isStopping = true;
     const [first, ...others] = this.#members.values();
-    await Promise.all(others.map((member) => member.stop()));
-    await first?.stop();
+    await first?.stop(Promise.all(others.map((member) => member.stop())));
   }
 
   kill(): void {

@@ -103,9 +103,10 @@ export class Member {
     void this.#child?.write(encodeUtf8(`${JSON.stringify(word)}\n`));
   }
 
-  /** Ends it in order. */
-  async stop(): Promise<void> {
+  /** Ends it in order, once `turn` has come. From now on it is not started again. */
+  async stop(turn?: Promise<unknown>): Promise<void> {
     this.#isEnding = true;
+    if (turn !== undefined) await turn;
     this.#next.resolve();
     this.#endSoon();
     await this.#child?.ended;
