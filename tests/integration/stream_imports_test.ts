@@ -11,7 +11,10 @@ const FILES: Readonly<Record<string, string | Uint8Array>> = {
   "node_modules/by-main/package.json": '{ "main": "dist/entry.js" }',
   "node_modules/by-main/dist/entry.js": `#!/usr/bin/env node
     try { require("optional"); } catch {}
-    exports.byMain = require("path").basename(__dirname);`,
+    const lazy = (make) => function __require() { return make(); };
+    function own(__require, name) { return __require(name); }
+    class Reader { import(options = { a: 1, b: 2, c() { return 3; } }) { return options.name; } }
+    exports.byMain = own(lazy(() => new Reader().import({ name: require("path").basename(__dirname) })));`,
   "node_modules/by-exports/package.json": '{ "type": "module", "exports": { "./part": "./dist/part.js" } }',
   "node_modules/by-exports/dist/part.js": `import { basename, dirname } from "path";
     import { fileURLToPath } from "url";

@@ -23,23 +23,31 @@ export interface Linker {
 const COMPUTED = /(?<![.\w$#])(?:(?:import|__require)(?=\((?!"[^"]*"[,)]))|__require(?=\.resolve\())/g;
 /** The start of a method with that name. */
 const METHOD = /^import\(([^()]|\([^()]*\))*\) \{/;
+/** How many lines the parameters of such a method may take. */
+const HEAD_LINES = 50;
 
 /** The bundle's code with its computed imports handed to the linker, and the files that have them. */
 export function linked({ code, map, folder }: UserBundle): { code: string; importers: string[] } {
   const importers: string[] = [];
   if (code.search(COMPUTED) < 0) return { code, importers };
   const trace = new TraceMap(map);
-  const lines = code.split("\n").map((line, index) =>
-    line.replace(COMPUTED, (word, column: number) => {
+  const sourceLines: string[][] = [];
+  const linkedLine = (line: string, index: number, lines: readonly string[]) =>
+    line.replace(COMPUTED, (found, column: number) => {
       // Words in strings and comments have no place of their own in the map.
-      const source = decodedMappings(trace)[index]?.find(([start]) => start === column)?.[1];
-      if (source === undefined || METHOD.test(line.slice(column))) return word;
+      const [, source, sourceLine = 0, sourceColumn] =
+        decodedMappings(trace)[index]?.find(([start]) => start === column) ?? [];
+      if (source === undefined) return found;
+      // A package that was bundled itself has its own functions named __require.
+      const word = found.replace("__", "");
+      sourceLines[source] ??= (trace.sourcesContent?.[source] ?? "").split(/\r\n|[\n\r\u2028\u2029]/);
+      if (!sourceLines[source][sourceLine]?.startsWith(word, sourceColumn)) return found;
+      if (METHOD.test(lines.slice(index, index + HEAD_LINES).join("\n").slice(column))) return found;
       const importer = resolve(folder, trace.sources[source]!);
       importers.push(importer);
-      return `${LINKER}.${word.replace("__", "")}(${JSON.stringify(importer)})`;
-    })
-  );
-  return { code: lines.join("\n"), importers };
+      return `${LINKER}.${word}(${JSON.stringify(importer)})`;
+    });
+  return { code: code.split("\n").map(linkedLine).join("\n"), importers };
 }
 
 const EXPORTS_ENDING = ".sluice-exports.cjs";
