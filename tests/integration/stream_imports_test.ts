@@ -23,7 +23,7 @@ const FILES: Readonly<Record<string, string | Uint8Array>> = {
   "node_modules/native/binding.gyp": "{}",
   "node_modules/native/index.js": 'exports.native = require("./build/" + ["addon"][0]);',
   "node_modules/native/build/addon.js": 'module.exports = "addon";',
-  "package.json": '{ "imports": { "#own": "./lib/own.ts" } }',
+  "package.json": '{ "type": "commonjs", "imports": { "#own": "./lib/own.ts" } }',
   "tsconfig.json": '{ "compilerOptions": { "paths": { "@lib/*": ["./lib/*"] } } }',
   "lib/own.ts": 'export const own = "import.meta.url";',
   "lib/index.ts": "export enum Kind { Index = 1 }\nexport interface Shape { kind: Kind }",

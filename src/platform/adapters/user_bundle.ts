@@ -10,7 +10,7 @@ import { stripVTControlCharacters } from "node:util";
 import type * as Rolldown from "rolldown";
 import { messageOf, UsageError } from "../../core/errors.ts";
 import { savedText } from "../../core/text_file.ts";
-import { CODE_FILE, moduleText, runtimeName } from "./user_modules.ts";
+import { CODE_FILE, moduleText, runtimeName, withModuleMark } from "./user_modules.ts";
 
 export interface BundleOptions {
   /** The name of a module that Sluice provides. */
@@ -131,7 +131,10 @@ function rolldownPlugin(options: BundleOptions): Rolldown.Plugin {
       if (!CODE_FILE.test(id)) {
         return { code: savedText(id, new Uint8Array(readFileSync(id))), moduleType: "text" };
       }
-      return { code: sourceOf(id, options), ...(id.endsWith(".node") && { moduleType: "js" }) };
+      return {
+        code: withModuleMark(sourceOf(id, options), id),
+        ...(id.endsWith(".node") && { moduleType: "js" }),
+      };
     },
   };
 }

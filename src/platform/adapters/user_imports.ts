@@ -6,7 +6,7 @@
 import { resolve } from "node:path";
 import { decodedMappings, TraceMap } from "@jridgewell/trace-mapping";
 import type { UserBundle } from "./user_bundle.ts";
-import { isInstalled } from "./user_modules.ts";
+import { hasCommonJsExports, isInstalled } from "./user_modules.ts";
 
 /** The global through which bundles reach their {@link Linker}. */
 export const LINKER = "__sluiceLinker";
@@ -35,8 +35,9 @@ export function linked({ code, map, folder }: UserBundle): { code: string; impor
   const linkedLine = (line: string, index: number, lines: readonly string[]) =>
     line.replace(COMPUTED, (found, column: number) => {
       // Words in strings and comments have no place of their own in the map.
-      const [, source, sourceLine = 0, sourceColumn] =
-        decodedMappings(trace)[index]?.find(([start]) => start === column) ?? [];
+      const [, source, sourceLine = 0, sourceColumn] = decodedMappings(trace)[index]?.find(([start]) =>
+        start === column
+      ) ?? [];
       if (source === undefined) return found;
       // A package that was bundled itself has its own functions named __require.
       const word = found.replace("__", "");
@@ -75,7 +76,7 @@ export function sharedText(path: string, text: string, modules: Linker["modules"
   if (/(^|[;}])\s*export\b(?!\s*=)/m.test(text)) {
     return `${text}\n;import * as __sluiceOwn from ${name}; ${register("{ exports: __sluiceOwn }")}`;
   }
-  const isCommonJs = /\bmodule\.exports\b|\bexports\.\w+\s*=|^\s*export\s*=/m.test(text);
+  const isCommonJs = hasCommonJsExports(text);
   return `${text}\n;${
     register(isCommonJs ? "Object.assign(module, { isCommonJs: true })" : "{ exports: {} }")
   }`;

@@ -49,6 +49,20 @@ export function isInstalled(path: string): boolean {
   return /[/\\]node_modules[/\\]/.test(path);
 }
 
+/** True when a module's text seems to export something in the way of CommonJS. */
+export function hasCommonJsExports(text: string): boolean {
+  return /\bmodule\.exports\b|\bexports\.\w+\s*=|^\s*export\s*=/m.test(text);
+}
+
+/**
+ * Marks a user's file with `import` statements as an ES module. Below `"type": "commonjs"`, which `npm init` writes,
+ * Rolldown takes a file without exports for CommonJS, and nothing waits for its top-level `await`.
+ */
+export function withModuleMark(text: string, path: string): string {
+  const hasImports = /^\s*import\s*(["'{*]|\s[\w$]+\s*(,|from\b))/m.test(text);
+  return hasImports && !isInstalled(path) && !hasCommonJsExports(text) ? `${text}\n;export {};` : text;
+}
+
 /** True for a native addon and for the files of a package that builds one: they look for files at run time. */
 function isNative(path: string): boolean {
   if (path.endsWith(".node")) return true;
