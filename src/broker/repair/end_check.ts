@@ -65,6 +65,7 @@ async function takeEnd(others: Others, partition: Partition, first: ReplicaAnswe
   const isWanted = () => partition.awaitsEndCheck && !log.isBusy;
   const from = continuationOf(partition, first);
   if (from === null || !isWanted()) return from === null;
+  log.integrity.repairs++;
   await log.truncateTo(from);
   for (let answer: ReplicaAnswer | null = first; log.logEndOffset < answer.logEndOffset;) {
     const offset: number = Math.max(log.logEndOffset, answer.logStartOffset);

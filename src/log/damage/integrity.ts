@@ -66,7 +66,7 @@ export class LogIntegrity implements SavedDamage {
   formerEpochs: readonly EpochEntry[] = [];
   /** An operator has accepted the loss of the records that are missing now. */
   isLossAccepted = false;
-  /** Counts the segments that a repair has changed. */
+  /** Counts the repairs that have changed a segment or the end of the log. */
   repairs = 0;
   /** Ascending by their first offsets. */
   #ranges: readonly DamagedRange[] = NO_DAMAGE.ranges;

@@ -1,6 +1,7 @@
 /**
  * While fewer replicas are in sync than `min.insync.replicas`, nothing more counts as committed (KIP-966). The high
  * watermark may still follow the log start offset: an earlier leader has deleted those records, which were committed.
+ * And a leader that takes its lost end from another replica takes that replica's high watermark with it.
  */
 
 import type { Partition } from "../../broker/partition.ts";
@@ -10,6 +11,7 @@ import type { Findings } from "../findings.ts";
 interface Seen {
   readonly partitionEpoch: number;
   readonly highWatermark: number;
+  readonly repairs: number;
 }
 
 export class MinIsrCheck {
@@ -27,9 +29,10 @@ export class MinIsrCheck {
       return void this.#seen.delete(partition);
     }
     const before = this.#seen.get(partition);
-    this.#seen.set(partition, { partitionEpoch, highWatermark });
+    const { repairs } = log.integrity;
+    this.#seen.set(partition, { partitionEpoch, highWatermark, repairs });
     this.#findings.require(
-      before?.partitionEpoch !== partitionEpoch ||
+      before?.partitionEpoch !== partitionEpoch || before.repairs !== repairs ||
         highWatermark <= Math.max(before.highWatermark, log.logStartOffset),
       "nothing is committed with too few in sync",
       () =>
