@@ -4,8 +4,6 @@ import { createMissingTopics } from "../../client/admin/topics.ts";
 import type { Cluster } from "../../client/cluster.ts";
 import { TopicFollower } from "../../client/consumer/topic_follower.ts";
 import { BrokerError } from "../../client/errors.ts";
-import { CoordinatorClient } from "../../client/group/coordinator_client.ts";
-import { fetchOffsets } from "../../client/group/group_offsets.ts";
 import { Producer } from "../../client/producer/producer.ts";
 import { storeRecords } from "../../client/producer/store_records.ts";
 import { encodeUtf8, textOf } from "../../core/bytes.ts";
@@ -13,6 +11,7 @@ import { UsageError } from "../../core/errors.ts";
 import { ErrorCode } from "../../protocol/error_codes.ts";
 import { type KnownStore, knownStores, storeChanges } from "../store_changes.ts";
 import { internalTopics, type Topology } from "../topology.ts";
+import { hasLostGroup, hasPositions, lostTopics, warnOfRetention } from "./state_checks.ts";
 
 const KEY = "application";
 
@@ -63,19 +62,24 @@ export function isDenied(error: unknown): boolean {
 export class Application {
   readonly #cluster: Cluster;
   readonly #topology: Topology;
+  readonly #isAccepted: boolean;
+  /** The internal topics of the program that the application has had. */
+  #expected: readonly string[] = [];
   /** The record to write once the program runs; null when there is nothing new. */
   #next: Remembered | null = null;
 
-  constructor(cluster: Cluster, topology: Topology) {
+  /** With `isAccepted`, the checks warn where they would refuse a loss of state. */
+  constructor(cluster: Cluster, topology: Topology, { isAccepted }: { readonly isAccepted: boolean }) {
+    this.#isAccepted = isAccepted;
     this.#cluster = cluster;
     this.#topology = topology;
   }
 
   /**
    * Compares the program with what the application remembers, before its topics are created. Warns of stores that begin
-   * or end, and throws {@link UsageError} where state would be lost or misread, unless that `isAccepted`.
+   * or end, and throws {@link UsageError} where state would be lost or misread.
    */
-  async check({ isAccepted }: { readonly isAccepted: boolean }): Promise<void> {
+  async check(): Promise<void> {
     const { applicationId, keyForm } = this.#topology;
     const { logger } = this.#cluster.options;
     const internal = [...internalTopics(this.#topology)];
@@ -90,10 +94,15 @@ export class Application {
       });
     try {
       const former = await readApplication(this.#cluster, applicationId);
+      for (const topic of existing) if (!former?.topics.includes(topic)) await this.#checkOwner(topic);
+      await this.#checkChangelogs(existing);
       const sortsKeys = keyForm.isSorted = former?.sortsKeys ?? existing.length === 0;
       const next = { stores, topics: [...new Set([...former?.topics ?? [], ...internal])], sortsKeys };
       if (former !== null) {
-        this.#compare(former, { stores, isAccepted });
+        this.#compare(former, stores);
+        const isNew = (topic: string) =>
+          stores.some((one) => one.topic === topic) && !former.stores.some((one) => one.topic === topic);
+        this.#expected = internal.filter((topic) => former.topics.includes(topic) && !isNew(topic));
         if (JSON.stringify(next) !== JSON.stringify(former)) this.#next = next;
       } else if (internal.length > 0) {
         await this.#warnOfNew(stores.filter(({ topic, isFilled }) => !isFilled && !existing.includes(topic)));
@@ -108,24 +117,79 @@ export class Application {
     }
   }
 
+  /** Throws {@link UsageError} when a changelog was deleted. Call it before missing topics are created. */
+  async checkTopics(): Promise<void> {
+    const lost = await lostTopics(this.#cluster, this.#topology.applicationId, this.#expected);
+    const stores = knownStores(this.#topology).filter(({ topic }) => lost.includes(topic));
+    if (stores.length > 0) {
+      this.#refuse(
+        stores.map(({ name, topic }) =>
+          `changelog "${topic}" is missing, so store "${name}" begins empty, without the records read so far`
+        ).join("; "),
+      );
+    }
+    for (const topic of lost) {
+      if (stores.some((one) => one.topic === topic)) continue;
+      this.#cluster.options.logger.warn(`repartition topic "${topic}" is missing, and is created again`, {
+        reason: "its unprocessed records and the stream time of its tasks are lost",
+      });
+    }
+  }
+
   /** Remembers the program, once the group has accepted it. */
   async onRunning(): Promise<void> {
+    this.#expected = [...internalTopics(this.#topology)];
     if (this.#next !== null) await this.#write(this.#next);
     this.#next = null;
   }
 
-  #compare(
-    former: Remembered,
-    now: { readonly stores: readonly KnownStore[]; readonly isAccepted: boolean },
-  ): void {
+  /** Store "eu-n" of application "shop" and store "n" of "shop-eu" have changelogs of the same name. */
+  async #checkOwner(topic: string): Promise<void> {
+    const parts = topic.split("-");
+    for (let count = 1; count <= parts.length - 2; count++) {
+      const other = parts.slice(0, count).join("-");
+      if (other === this.#topology.applicationId) continue;
+      // The user needs no permission for the topics of other applications.
+      const remembered = await readApplication(this.#cluster, other)
+        .catch((error) => isDenied(error) ? null : Promise.reject(error));
+      if (!remembered?.topics.includes(topic)) continue;
+      throw new UsageError(
+        `topic "${topic}" belongs to application "${other}"; ` +
+          "give the store or the repartition another name, or this program another application id",
+      );
+    }
+  }
+
+  async #checkChangelogs(existing: readonly string[]): Promise<void> {
+    const { applicationId, subtopologies } = this.#topology;
+    const changelogs = subtopologies.flatMap(({ stores }) => stores).map(({ changelog }) => changelog)
+      .filter(({ topic }) => existing.includes(topic));
+    await warnOfRetention(this.#cluster, changelogs);
+    if (!await hasLostGroup(this.#cluster, applicationId, changelogs.map(({ topic }) => topic))) return;
+    this.#refuse(
+      `group "${applicationId}" was deleted or its offsets have expired, but the stores have state, ` +
+        'so records may count twice; "sluice group import" restores exported offsets',
+    );
+  }
+
+  #refuse(problem: string): void {
+    if (!this.#isAccepted) throw new UsageError(`${problem}. ${this.#waysOut}`);
+    this.#cluster.options.logger.warn(problem);
+  }
+
+  get #waysOut(): string {
+    return "--accept-state-changes goes on as described, and results may then be wrong. " +
+      `"sluice stream reset ${this.#topology.applicationId}" deletes all state, and all results are written again.`;
+  }
+
+  #compare(former: Remembered, stores: readonly KnownStore[]): void {
     const { applicationId } = this.#topology;
-    const { conflicts, notes } = storeChanges(former.stores, now.stores);
-    if (conflicts.length > 0 && !now.isAccepted) {
+    const { conflicts, notes } = storeChanges(former.stores, stores);
+    if (conflicts.length > 0 && !this.#isAccepted) {
       throw new UsageError(
         `the stores of "${applicationId}" have changed: ${conflicts.join("; ")}. ` +
           'To keep a state, give its operator the former name, as in count({ store: "NAME" }). ' +
-          "--accept-state-changes goes on as described, and results may then be wrong. " +
-          `"sluice stream reset ${applicationId}" deletes all state, and all results are written again.`,
+          this.#waysOut,
       );
     }
     for (const note of [...conflicts, ...notes]) this.#cluster.options.logger.warn(note);
@@ -133,12 +197,7 @@ export class Application {
 
   /** An application without a record may have run before: without stores, or with an earlier release. */
   async #warnOfNew(stores: readonly KnownStore[]): Promise<void> {
-    if (stores.length === 0) return;
-    const { applicationId } = this.#topology;
-    const coordinator = new CoordinatorClient(this.#cluster, applicationId);
-    const offsets = await fetchOffsets(this.#cluster, coordinator, applicationId, null)
-      .finally(() => coordinator.close());
-    if (offsets.length === 0) return;
+    if (stores.length === 0 || !await hasPositions(this.#cluster, this.#topology.applicationId)) return;
     for (const note of storeChanges([], stores).notes) this.#cluster.options.logger.warn(note);
   }
 

@@ -131,6 +131,7 @@ export class StreamInstance {
     const cluster = this.#clusters.writes;
     const topology = await withMatchingTopics(cluster, this.#options);
     const application = this.#application ??= await this.#checkApplication();
+    await application.checkTopics();
     const counts = await prepareTopics(cluster, topology);
     this.#taskCounts = topology.subtopologies.map((one) => taskCount(one, counts));
     await this.#startQueries();
@@ -155,8 +156,8 @@ export class StreamInstance {
     // A program whose sources are missing leaves no topic behind.
     const internal = internalTopics(topology);
     for (const topic of topicsRead(topology)) if (!internal.has(topic)) await cluster.topic(topic);
-    const application = new Application(cluster, topology);
-    await application.check({ isAccepted: acceptsStateChanges });
+    const application = new Application(cluster, topology, { isAccepted: acceptsStateChanges });
+    await application.check();
     return application;
   }
 

@@ -182,6 +182,7 @@ export class Session {
             partition,
             offset,
             newOffset,
+            reason: `${topic}-${partition} has no offset ${offset}; reading goes on at offset ${newOffset}`,
           }),
       },
       listener: {
