@@ -20,7 +20,9 @@ import { runSluice } from "../harness/sluice_command.ts";
 import { committedRecords, createStreamTopics, store } from "../harness/stream_world.ts";
 
 const shared = sharedBroker({
-  args: ["--set", "group.initial.rebalance.delay.ms=0", "--set", "group.min.session.timeout.ms=100"],
+  // Retention would delete results with the timestamps of 1970 while a slow test still reads them.
+  args: ["group.initial.rebalance.delay.ms=0", "group.min.session.timeout.ms=100", "log.retention.ms=-1"]
+    .flatMap((config) => ["--set", config]),
   http: "127.0.0.1:0",
 });
 
