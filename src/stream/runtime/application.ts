@@ -117,9 +117,10 @@ export class Application {
     }
   }
 
-  /** Throws {@link UsageError} when a changelog was deleted. Call it before missing topics are created. */
-  async checkTopics(): Promise<void> {
-    const lost = await lostTopics(this.#cluster, this.#topology.applicationId, this.#expected);
+  /** Throws {@link UsageError} when a changelog was deleted. Call it before the `missing` topics are created. */
+  async checkMissing(missing: readonly string[]): Promise<void> {
+    const expected = missing.filter((topic) => this.#expected.includes(topic));
+    const lost = await lostTopics(this.#cluster, this.#topology.applicationId, expected);
     const stores = knownStores(this.#topology).filter(({ topic }) => lost.includes(topic));
     if (stores.length > 0) {
       this.#refuse(

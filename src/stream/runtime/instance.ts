@@ -131,8 +131,9 @@ export class StreamInstance {
     const cluster = this.#clusters.writes;
     const topology = await withMatchingTopics(cluster, this.#options);
     const application = this.#application ??= await this.#checkApplication();
-    await application.checkTopics();
-    const counts = await prepareTopics(cluster, topology);
+    const counts = await prepareTopics(cluster, topology, {
+      checkMissing: (missing) => application.checkMissing(missing),
+    });
     this.#taskCounts = topology.subtopologies.map((one) => taskCount(one, counts));
     await this.#startQueries();
     const session = this.#session = await Session.open(this.#clusters, { ...this.#options, topology }, {

@@ -40,9 +40,13 @@ function changelogConfigs({ retentionMs, historyMs }: Changelog): Configs {
 
 /**
  * Creates what is missing, and resolves with the number of partitions of all sources. Throws `UsageError` when a source
- * is missing or a topic that exists does not fit the program.
+ * is missing or a topic that exists does not fit the program. `checkMissing` may refuse before anything is created.
  */
-export async function prepareTopics(cluster: Cluster, topology: Topology): Promise<PartitionCounts> {
+export async function prepareTopics(
+  cluster: Cluster,
+  topology: Topology,
+  { checkMissing }: { readonly checkMissing: (topics: readonly string[]) => Promise<void> },
+): Promise<PartitionCounts> {
   const existing = await countExisting(cluster, topology);
   const counts = countPartitions(topology, existing);
   const missing: NewTopic[] = [];
@@ -64,6 +68,7 @@ export async function prepareTopics(cluster: Cluster, topology: Topology): Promi
       want(changelog.topic, taskCount(subtopology, counts), changelogConfigs(changelog));
     }
   }
+  await checkMissing(missing.map(({ name }) => name));
   await create(cluster, await withSizeOfSources(cluster, topology, missing));
   return counts;
 }

@@ -19,15 +19,12 @@ export async function hasPositions(cluster: Cluster, groupId: string): Promise<b
   return offsets.length > 0;
 }
 
-/** Those of `topics` that are missing although the group has positions. A first start may not have created them yet. */
+/** The `unknown` topics that were deleted. Without positions there are none: a first start may not have created them. */
 export async function lostTopics(
   cluster: Cluster,
   groupId: string,
-  topics: readonly string[],
+  unknown: readonly string[],
 ): Promise<string[]> {
-  if (topics.length === 0) return [];
-  await cluster.refresh(topics);
-  const unknown = topics.filter((topic) => cluster.known(topic) === undefined);
   if (unknown.length === 0 || !await hasPositions(cluster, groupId)) return [];
   // The metadata of a broker may be stale, so the controller decides.
   const trials = unknown.map((name) => ({ name, partitions: 1, replicationFactor: 1, configs: [] }));
