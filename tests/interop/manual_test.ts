@@ -116,6 +116,7 @@ const SCENES: Readonly<Record<string, Scene | (() => Promise<Scene>)>> = {
     ],
     before: [
       [/^touch/, "mkdir empty"],
+      [/accept-loss/, ORDERS],
       [/verify s3:/, `stop; rm -r sluice-data node-?; ${STORED}; rm -r sluice-data; ${THREE_NODES}`],
       [
         /cluster recover DIRECTORY$/,
