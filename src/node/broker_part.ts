@@ -41,14 +41,14 @@ async function remoteStorageOf(
         `again, or remove ${note.path} when no topic needs it`,
     );
   }
+  if (options.remoteStorage !== undefined) return options.remoteStorage({ url, note });
   const [{ openStore }, { RemoteStorage }] = await Promise.all([
     import("../tier/open_store.ts"),
     import("./remote_storage.ts"),
   ]);
   const isReadOnly = config.get("remote.storage.read.only");
-  const store = options.storage?.store ??
-    await openStore({ url, ...storeSettings(config) }, platform, isReadOnly ? null : logger);
-  return new RemoteStorage({ store, url, note, times: options.storage?.times });
+  const store = await openStore({ url, ...storeSettings(config) }, platform, isReadOnly ? null : logger);
+  return new RemoteStorage({ store, url, note });
 }
 
 export class BrokerPart {

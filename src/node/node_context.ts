@@ -26,7 +26,7 @@ import { nodeLogins } from "./peer_login.ts";
 import { listenerLogin } from "./listener_login.ts";
 import { OwnClients } from "./own_clients.ts";
 import { NodeSchemaRegistry } from "./schema_registry.ts";
-import type { RemoteStorageParts } from "./remote_storage.ts";
+import type { RemoteStorage, RemoteStorageParts } from "./remote_storage.ts";
 
 /** The options of a node. */
 export interface NodeOptions {
@@ -43,8 +43,8 @@ export interface NodeOptions {
   readonly demo?: DemoControl;
   /** The other brokers of this machine that share its HTTP port; none by default. */
   readonly neighbours?: Neighbours;
-  /** Replaces the store of `remote.storage.url` in a simulation. */
-  readonly storage?: Pick<RemoteStorageParts, "store" | "times">;
+  /** Makes the remote storage of a simulation, which must not wait for modules to load. */
+  readonly remoteStorage?: (parts: Pick<RemoteStorageParts, "url" | "note">) => RemoteStorage;
   /** Called with the node's parts right before it joins its cluster, for a simulation. */
   readonly onParts?: (parts: WatchedParts) => void;
 }

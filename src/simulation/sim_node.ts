@@ -6,6 +6,7 @@ import type { BrokerConfig } from "../config/broker_config.ts";
 import { messageOf } from "../core/errors.ts";
 import type { MetadataImage } from "../metadata/image.ts";
 import { Node, type NodeOptions, type WatchedParts } from "../node/node.ts";
+import { RemoteStorage } from "../node/remote_storage.ts";
 import { DiskError } from "../platform/disk.ts";
 import type { Address } from "../platform/network.ts";
 import type { TierTimes } from "../tier/tier_times.ts";
@@ -112,9 +113,10 @@ export class SimNode {
     );
   }
 
-  #storage(life: Life): Pick<NodeOptions, "storage"> {
+  #storage(life: Life): Pick<NodeOptions, "remoteStorage"> {
     const store = this.#bucket?.clientOf(life);
-    return store === undefined ? {} : { storage: { store, times: TIMES } };
+    if (store === undefined) return {};
+    return { remoteStorage: (parts) => new RemoteStorage({ ...parts, store, times: TIMES }) };
   }
 
   #onParts(parts: WatchedParts, life: Life): void {
