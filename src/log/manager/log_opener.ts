@@ -68,8 +68,12 @@ export class LogOpener {
   *#open(found: FoundPartition, one: FoundLog): Steps<Opened> {
     const { directory, name } = one;
     const disk = new LogDisk(this.#context.disk);
-    const log = yield* this.#openFiles(one, disk, {
-      directory: join(directory.path, name),
+    const path = join(directory.path, name);
+    // The checkpoints beside a log that has moved away may be those of its copy that was moving back.
+    const isLeft = found.logs.length > 1 && disk.exists(join(path, MOVED_MARKER));
+    const saved = isLeft ? { ...one.saved, highWatermark: 0, recoveryPoint: 0 } : one.saved;
+    const log = yield* this.#openFiles({ ...one, saved }, disk, {
+      directory: path,
       config: this.#parts.configOf(found.topic),
       // A replica that lost records does not count as in sync, however the process stopped.
       onLoss: () => {
