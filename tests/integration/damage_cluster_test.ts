@@ -152,6 +152,21 @@ Deno.test("damage: a killed leader takes its lost end from a follower that retur
   assert.match(cluster.node(2).stderr, /copied offset 170 from broker 3/);
 });
 
+Deno.test("damage: a leader takes back a lost log that begins in the middle of a batch", async () => {
+  await using cluster = await startBrokers();
+  await fill(cluster, "t", [2, 3]);
+  await sluice(cluster.bootstrap, "topic trim t --before 165");
+  await cluster.kill(3);
+  await untilInSync(cluster, "t", [2]);
+  await cluster.stop(2);
+  Deno.removeSync(logOf(cluster, 2, "t"), { recursive: true });
+  await cluster.start(2);
+  await becomes(async () => (await stateOf(cluster, "t")).leaderId, 2);
+  await cluster.start(3);
+  await untilInSync(cluster, "t", [2, 3]);
+  await becomes(async () => (await consumed(cluster.bootstrap, "t")).join(), numbers(165, COUNT).join());
+});
+
 Deno.test("damage: records wait for a broker that is down, until an operator accepts their loss", async () => {
   await using cluster = await startBrokers();
   await Promise.all([fill(cluster, "inside", [2, 3]), fill(cluster, "end", [2, 3])]);

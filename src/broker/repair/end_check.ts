@@ -51,12 +51,20 @@ function continuationOf(partition: Partition, other: ReplicaAnswer): number | nu
   const own = historyOf(partition);
   const { logStartOffset, logEndOffset } = partition.log;
   const [ownEpoch, otherEpoch] = [lastEpochOf(own), lastEpochOf(other)];
-  if (otherEpoch < ownEpoch || otherEpoch > partition.leaderEpoch) return null;
+  if (otherEpoch < Math.max(ownEpoch, deletedEpochOf(partition)) || otherEpoch > partition.leaderEpoch) {
+    return null;
+  }
   const common = commonEnd(own, other);
   const isComparable = ownEpoch >= 0 && logStartOffset < logEndOffset && other.logStartOffset < logEndOffset;
   if (!isComparable || common >= logEndOffset) return other.logEndOffset > logEndOffset ? logEndOffset : null;
   // The leader of a later epoch had all committed records, so the rest of this log was never committed.
   return otherEpoch > ownEpoch && common > 0 ? common : null;
+}
+
+/** The epoch that a log was in when all its records were deleted; -1 for other logs, and when it is not known. */
+function deletedEpochOf({ log: { logStartOffset, logEndOffset, epochs }, leaderEpoch }: Partition): number {
+  const isEmptied = logStartOffset > 0 && logStartOffset === logEndOffset;
+  return isEmptied && epochs.latestEpoch < leaderEpoch ? epochs.latestEpoch : -1;
 }
 
 /** Copies what another replica has beyond this one. False when that was interrupted. Throws DiskError. */
@@ -83,9 +91,10 @@ async function takeEnd(others: Others, partition: Partition, first: ReplicaAnswe
 
 /** Continues the log with the answer for `offset`. False when the log did not take it. */
 async function takeAnswer({ log }: Partition, answer: ReplicaAnswer, offset: number): Promise<boolean> {
-  const { batches, logStartOffset, missingTo } = answer;
+  const { batches, missingTo } = answer;
   const baseOffset = batches.length === 0 ? offset : new BatchView(batches).baseOffset;
-  // Retention or DeleteRecords has removed everything that this log has.
+  const logStartOffset = Math.max(answer.logStartOffset, log.logStartOffset);
+  // Retention or DeleteRecords has removed everything that this log has, perhaps up to the middle of a batch.
   if (logStartOffset >= log.logEndOffset && Math.min(baseOffset, offset) !== log.logEndOffset) {
     const start = Math.min(baseOffset, offset);
     await log.truncateFullyAndStartAt(start, log.producers.encodeBefore(start));
