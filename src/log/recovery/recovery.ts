@@ -246,7 +246,7 @@ function* scanAndIndex(
       skipped = fault;
       return checkCrc && nextOffset < options.damageBelow;
     },
-    onBatch: (batch, position) => {
+    onBatch: (batch, position, wholeBatch) => {
       const { baseOffset, lastOffset, partitionLeaderEpoch: epoch } = batch;
       const firstOffset = firstOffsetOf(batch, nextOffset);
       noteGap(firstOffset);
@@ -259,9 +259,11 @@ function* scanAndIndex(
         epochs.add(epoch, baseOffset);
       }
       if (batch.isControl && batch.producerId >= 0) hasMarkers = true;
-      // Whose transaction was aborted is known from these alone, and they are small.
-      if (batch.isControl && !checkCrc && verifyBatch(batch.bytes, batch.at) === "crc mismatch") {
-        oddity ??= `the control batch at offset ${baseOffset} is not what was written`;
+      // Open and aborted transactions follow from these. A wrong producer id would open one that never ends.
+      const isOfTransaction = batch.isControl || batch.isTransactional && wholeBatch;
+      if (isOfTransaction && !checkCrc && verifyBatch(batch.bytes, batch.at) === "crc mismatch") {
+        const kind = batch.isControl ? "control" : "transactional";
+        oddity ??= `the ${kind} batch at offset ${baseOffset} is not what was written`;
       }
       segment.indexBatch(batch, position, config.indexIntervalBytes);
       if (firstOffset > nextOffset || batch.recordsCount <= batch.lastOffsetDelta) isDense = false;
