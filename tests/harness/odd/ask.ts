@@ -167,6 +167,9 @@ function absent(field: Field, version: number): unknown {
 const untold =
   /^(errorMessage|throttleTimeMs|host|port|rack|clusterId|logDir|documentation|clientHost|batchIndexErrorMessage|usableBytes|totalBytes)$/;
 
+/** Our own tagged fields of a Fetch response. With these values they are not sent. */
+const REPAIR_DEFAULTS: Readonly<Record<string, unknown>> = { logEndOffset: -1, missingTo: -1, epochs: null };
+
 /** What is told of an answer: no texts for people, nothing that another run would have otherwise. */
 function told(value: unknown, key: string): unknown {
   if (value instanceof Uint8Array) return `${value.length} bytes`;
@@ -177,7 +180,8 @@ function told(value: unknown, key: string): unknown {
     return items.sort().map((one) => JSON.parse(one));
   }
   if (typeof value === "object" && value !== null) {
-    const kept = Object.entries(value).filter(([name]) => !untold.test(name))
+    const isUnset = (name: string, one: unknown) => "missingTo" in value && REPAIR_DEFAULTS[name] === one;
+    const kept = Object.entries(value).filter(([name, one]) => !untold.test(name) && !isUnset(name, one))
       .map(([name, one]) => [name, told(one, name)] as const)
       .filter(([, one]) => one !== 0 && one !== false && one !== "NONE");
     return Object.fromEntries(kept);
