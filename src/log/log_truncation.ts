@@ -203,6 +203,7 @@ export class LogTruncation {
       snapshots: kept,
       segments: segments.list,
       to: endOffset,
+      onDamage: (reason, baseOffset) => this.#log.noteDamage(reason, baseOffset),
     });
     yield segments.active.withFile((file) => file.sync());
     epochs.noteSaved();

@@ -20,12 +20,13 @@ export function* rebuildState(log: PartitionLog, { producers, epochs, state }: L
   const segments = log.segments.list;
   const snapshots = snapshotsIn(context, directory).filter((offset) => offset <= logEndOffset);
   const newest = snapshots.at(-1) ?? 0;
+  const onDamage = (reason: string, baseOffset: number) => log.noteDamage(reason, baseOffset);
   /** Replays from the last snapshot before `unknown`, and gives these segments new indexes. */
   function* replay(into: ProducerState, unknown: readonly Segment[], to: number): Steps<void> {
     const before = unknown.map(({ abortedTxns }) => abortedTxns);
     for (const segment of unknown) segment.abortedTxns = null;
     try {
-      yield* rebuildProducers(context, directory, { producers: into, snapshots, segments, to });
+      yield* rebuildProducers(context, directory, { producers: into, snapshots, segments, to, onDamage });
     } catch (error) {
       for (const [index, segment] of unknown.entries()) segment.abortedTxns = before[index]!;
       throw error;

@@ -25,7 +25,7 @@ import { ProducerState } from "../producers/producer_state.ts";
 import type { Segment } from "../segment.ts";
 import { completeEpochs } from "./epoch_replay.ts";
 import { FoundSegments } from "./found_segments.ts";
-import { rebuildProducers, removeSnapshots, snapshotOffsets } from "./producer_replay.ts";
+import { type OnDamage, rebuildProducers, removeSnapshots, snapshotOffsets } from "./producer_replay.ts";
 import { recoverSegments, type SuspectSegment } from "./recovery.ts";
 import { rebuildIndexes, resumeSegment } from "./segment_rebuild.ts";
 
@@ -163,7 +163,9 @@ function* assemble(
   // The recovery point will be behind everything, or everything but the last segment, so the repaired files must be
   // durable there.
   if (!opened.intact && (opened.isDurable || list.length > 1)) yield context.disk.syncDirectory(directory);
+  const suspects = [...opened.suspects];
   const { producers, isSaved } = yield* openProducers(context, directory, {
+    onDamage: (reason, baseOffset) => suspects.push({ reason, baseOffset }),
     names,
     segments: list,
     logEndOffset,
@@ -186,7 +188,7 @@ function* assemble(
     integrity: new LogIntegrity(holdings ?? undefined),
     holdings,
   });
-  return { log, opened };
+  return { log, opened: { ...opened, suspects } };
 }
 
 function namesIn(context: LogContext, directory: string): string[] {
@@ -200,6 +202,7 @@ interface ProducerSources {
   readonly segments: readonly Segment[];
   readonly logEndOffset: number;
   readonly indexIntervalBytes: number;
+  readonly onDamage: OnDamage;
 }
 
 /**
@@ -220,6 +223,7 @@ function* openProducers(
     snapshots,
     segments,
     to: logEndOffset,
+    onDamage: sources.onDamage,
   });
   const rebuilt = unindexed.filter(({ sealed }) => sealed);
   for (const segment of rebuilt) {

@@ -6,6 +6,7 @@
 
 import { messageOf } from "../../core/errors.ts";
 import type { Steps } from "../../core/steps.ts";
+import { verifyBatch } from "../../records/batch.ts";
 import { offsetOfName, offsetPath, SNAPSHOT_SUFFIX } from "../file_names.ts";
 import type { LogContext } from "../log_context.ts";
 import { baseName } from "../paths.ts";
@@ -13,6 +14,9 @@ import type { ProducerState } from "../producers/producer_state.ts";
 import type { Segment } from "../segment.ts";
 import { TxnIndex } from "../txn_index.ts";
 import { scanBatches, skipDamage } from "./segment_scan.ts";
+
+/** Told of a damaged batch, with the base offset of its segment. The state is wrong until that is repaired. */
+export type OnDamage = (reason: string, baseOffset: number) => void;
 
 /** The offsets of the snapshots among the names of a log's files, ascending. */
 export function snapshotOffsets(names: readonly string[]): number[] {
@@ -72,16 +76,17 @@ export function* rebuildProducers(
     readonly snapshots: readonly number[];
     readonly segments: readonly Segment[];
     readonly to: number;
+    readonly onDamage: OnDamage;
   },
 ): Steps<number> {
-  const { producers, segments, to } = from;
+  const { producers, segments, to, onDamage } = from;
   const firstOffset = segments[0]!.baseOffset;
   const firstUnindexed = segments.find((segment) => segment.abortedTxns === null)?.baseOffset ?? Infinity;
   const snapshots = from.snapshots.filter((offset) => offset <= firstUnindexed);
   const snapshot = loadNewestSnapshot(context, directory, { producers, snapshots });
   if (snapshot < firstOffset) producers.clear();
   if (snapshot < to || firstUnindexed <= to) {
-    yield* replayProducers(producers, segments, { from: Math.max(snapshot, firstOffset), to });
+    yield* replayProducers(producers, segments, { from: Math.max(snapshot, firstOffset), to, onDamage });
   }
   return snapshot;
 }
@@ -90,7 +95,7 @@ export function* rebuildProducers(
 function* replayProducers(
   producers: ProducerState,
   segments: readonly Segment[],
-  { from, to }: { readonly from: number; readonly to: number },
+  { from, to, onDamage }: { readonly from: number; readonly to: number; readonly onDamage: OnDamage },
 ): Steps<void> {
   for (const [index, segment] of segments.entries()) {
     const end = segments[index + 1]?.baseOffset ?? Infinity;
@@ -102,9 +107,13 @@ function* replayProducers(
       endOffset: end,
       headersOnly: true,
       onFault: skipDamage,
-      onBatch: (batch) => {
+      onBatch: (batch, _position, wholeBatch) => {
         if (batch.baseOffset >= to) return false;
         if (batch.lastOffset >= from && batch.producerId >= 0) {
+          // A wrong producer id opens a transaction that never ends, and then no consumer reads this batch.
+          if (batch.isTransactional && wholeBatch && verifyBatch(batch.bytes, batch.at) === "crc mismatch") {
+            onDamage(`crc mismatch in a transaction at offset ${batch.baseOffset}`, segment.baseOffset);
+          }
           const ended = producers.apply(batch, batch.baseOffset, batch.lastOffset);
           if (ended?.aborted === true) lost?.append(producers.toIndexEntry(ended));
         }

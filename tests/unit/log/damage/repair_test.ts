@@ -103,6 +103,19 @@ Deno.test("the same for the only segment of a log", async () => {
   assert.deepEqual((await openTinyLog(disk, options)).events, []);
 });
 
+Deno.test("a flipped producer id that a replay meets is repaired, and leaves no transaction open", async () => {
+  const { disk, bases, reopen, source } = await closedLog();
+  disk.open(offsetPath(DIRECTORY, 0, ".log")).write(Uint8Array.of(8), 48);
+  for (const { name } of disk.list(DIRECTORY)) {
+    if (name.endsWith(".snapshot")) disk.remove(`${DIRECTORY}/${name}`);
+  }
+  const { log } = await reopen({ highWatermark: bases.at(-1)! });
+  assert.deepEqual(rangesOf(log), [{ kind: "suspect", from: 0, to: bases[1] }]);
+  await repairSegments(log, source);
+  await log.finishRepair();
+  assert.equal(log.lastStableOffset, log.highWatermark);
+});
+
 Deno.test("a time index that is too old does not make its records expire", async () => {
   const { disk, bases, reopen } = await closedLog();
   const path = offsetPath(DIRECTORY, bases[0]!, ".timeindex");
