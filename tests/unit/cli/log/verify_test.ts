@@ -280,7 +280,10 @@ Deno.test("verify: what a recovery has cut off is named until somebody removes i
     Deno.writeFileSync(`${partition}/00000000000000000000.log.1700000000000.cut`, segment.subarray(0, 70));
   });
   assert.equal(found.code, 0, found.stdout);
-  assert.match(found.stdout, /0\.log\.1700000000000\.cut: .*what a recovery has cut off the log; remove/);
+  assert.match(
+    found.stdout,
+    /0\.log\.1700000000000\.cut: .*a recovery or a repair has cut out of the log; remove/,
+  );
 });
 
 /** Verifies a log of one segment with these batches. */
