@@ -144,7 +144,10 @@ function servingReplica(
   if (replica?.isLeader === true) return replica;
   const found = byTopicId ? replicas.leaderById(topicId, index) : replicas.leaderOf(topic, index);
   if (typeof found !== "number" || !reader.mayReadFollowers) return found;
-  return replica?.log.offline === null && replica.state.leader >= 0 ? replica : found;
+  // An elected replica that does not lead yet may lack its end, and consumers believe its "out of range".
+  const isFollower = replica?.log.offline === null && replica.state.leader >= 0 &&
+    replica.state.leader !== replica.localId;
+  return isFollower ? replica : found;
 }
 
 function finish(
