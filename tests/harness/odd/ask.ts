@@ -180,7 +180,10 @@ function told(value: unknown, key: string): unknown {
     return items.sort().map((one) => JSON.parse(one));
   }
   if (typeof value === "object" && value !== null) {
-    const isUnset = (name: string, one: unknown) => "missingTo" in value && REPAIR_DEFAULTS[name] === one;
+    const isUnset = (name: string, one: unknown) =>
+      name === "strays"
+        ? (one as unknown[]).length === 0
+        : "missingTo" in value && REPAIR_DEFAULTS[name] === one;
     const kept = Object.entries(value).filter(([name, one]) => !untold.test(name) && !isUnset(name, one))
       .map(([name, one]) => [name, told(one, name)] as const)
       .filter(([, one]) => one !== 0 && one !== false && one !== "NONE");
