@@ -61,10 +61,20 @@ class Restartable:
         elif not self.is_ending and not error.fatal():
             tell(failed=[message.partition(), value, str(error)])
 
+    def with_reason(self, action):
+        """Runs `action`. After a fatal error produce() tells only that there was one; poll() raises the reason."""
+        try:
+            return action(self.producer)
+        except KafkaException as exception:
+            if exception.args[0].code() == KafkaError._FATAL:
+                for _ in range(100):
+                    self.producer.poll(0.05)
+            raise
+
     def attempt(self, action):
         """What `action` gives of the producer; None when the producer had to be replaced."""
         try:
-            return action(self.producer)
+            return self.with_reason(action)
         except KafkaException as exception:
             error = exception.args[0]
             if not error.fatal():
