@@ -9,14 +9,15 @@ const leader = {
   state: { isr: [1], replicas: [1, 2], partitionEpoch: 7 },
   settings: { minInSyncReplicas: 2 },
   highWatermark: 145,
-  log: { logStartOffset: 0 },
+  log: { integrity: { repairs: 0 }, logStartOffset: 0 },
 };
 
 /** The rule that is broken when the offsets of that leader change. */
 function broken(offsets: { readonly highWatermark: number; readonly logStartOffset: number }) {
   const findings = new Findings(() => 0);
   const check = new MinIsrCheck(findings);
-  const { highWatermark, ...log } = offsets;
+  const { highWatermark, logStartOffset } = offsets;
+  const log = { ...leader.log, logStartOffset };
   const partition = { ...leader } as unknown as Partition;
   check.look(partition, "10.0.0.1");
   check.look(Object.assign(partition, { highWatermark, log }), "10.0.0.1");
