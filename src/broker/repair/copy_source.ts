@@ -40,11 +40,11 @@ export async function findCopy(
     }
     const held = holdingOf(partition, answer, range);
     if (held.kind === "batches") return { ...held, kind: "found", origin: `broker ${id}` };
-    if (held.kind === "gap" && partition.log.config.cleanupCompact) return noRecords(held.to, id);
+    if (held.kind === "gap" && partition.log.config.cleanupCompact) return noRecords(held.to, `broker ${id}`);
     if (id === partition.state.leader) ofLeader = held.kind;
     to = Math.min(to, held.to);
   }
-  if (ofLeader === "gap") return noRecords(to, partition.state.leader);
+  if (ofLeader === "gap") return noRecords(to, `broker ${partition.state.leader}`);
   if (ofLeader === "placeholder") return { kind: "lost", to };
   const { log, tier, isLeader } = partition;
   if (!isLeader) return { kind: "unknown", to };
@@ -74,7 +74,7 @@ async function fromStore(partition: Partition, range: OffsetRange): Promise<Copy
     };
     const held = holdingOf(partition, stored, { ...range, to });
     if (held.kind === "batches") return { ...held, kind: "found", origin: STORE };
-    if (held.kind === "gap") return { kind: "found", to: held.to, batches: new Uint8Array(0), origin: STORE };
+    if (held.kind === "gap") return noRecords(held.to, STORE);
     if (held.kind === "placeholder") return { kind: "lost", to: held.to };
   } catch (error) {
     // The tier reports a damaged object, and the next attempt asks again.
@@ -83,8 +83,8 @@ async function fromStore(partition: Partition, range: OffsetRange): Promise<Copy
   return { kind: log.integrity.isLossAccepted ? "lost" : "unknown", to };
 }
 
-function noRecords(to: number, id: number): Copy {
-  return { kind: "found", to, batches: new Uint8Array(0), origin: `broker ${id}` };
+function noRecords(to: number, origin: string): Copy {
+  return { kind: "found", to, batches: new Uint8Array(0), origin };
 }
 
 function holdingOf(
