@@ -4,10 +4,14 @@
  */
 
 import { assert } from "../../core/assert.ts";
+import { ErrorCode } from "../../protocol/error_codes.ts";
 import { Deadline } from "./deadlines.ts";
 import type { ConsumerGroup } from "./consumer/consumer_group.ts";
+import { type Commit, type Group, type RetentionStart, sinceCommit } from "./group.ts";
+import { groupTombstone } from "./records.ts";
 import { subscribedTopicsOf } from "./subscription.ts";
-import type { ClassicGroupState, Token } from "./types.ts";
+import type { ClassicGroupState, GroupRecord, Token } from "./types.ts";
+import { validateCommit } from "./validate.ts";
 
 /** The protocol type of groups whose subscriptions and assignments the broker can read. */
 export const CONSUMER_PROTOCOL_TYPE = "consumer";
@@ -83,7 +87,7 @@ export interface InitialRebalance {
   newMemberAdded: boolean;
 }
 
-export class ClassicGroup {
+export class ClassicGroup implements Group {
   readonly type = "classic";
   readonly groupId: string;
   state: ClassicGroupState = "Empty";
@@ -125,6 +129,10 @@ export class ClassicGroup {
     this.stateTimestampMs = stateTimestampMs;
     this.joinDeadline = new Deadline<GroupTimer>({ kind: "join", group: this, memberId: "" });
     this.syncDeadline = new Deadline<GroupTimer>({ kind: "sync", group: this, memberId: "" });
+  }
+
+  get epoch(): number {
+    return this.generationId;
   }
 
   isLeader(memberId: string): boolean {
@@ -259,6 +267,35 @@ export class ClassicGroup {
   subscription(): (topic: string) => boolean {
     const { subscribedTopics, usesConsumerProtocol } = this;
     return (topic) => subscribedTopics === null ? usesConsumerProtocol : subscribedTopics.has(topic);
+  }
+
+  checkCommit(commit: Commit): number {
+    return validateCommit(this, commit);
+  }
+
+  checkOffsetFetch(): number {
+    return ErrorCode.NONE;
+  }
+
+  checkOffsetDelete(): number {
+    if (this.state === "Dead") return ErrorCode.GROUP_ID_NOT_FOUND;
+    // The broker only knows the topics of consumers; members of other groups may use any topic.
+    return this.state !== "Empty" && !this.usesConsumerProtocol ? ErrorCode.NON_EMPTY_GROUP : ErrorCode.NONE;
+  }
+
+  retentionStart(): RetentionStart | null {
+    // The next sweep looks at a group with appends in flight.
+    if (this.state === "Dead" || this.appendsInFlight > 0) return null;
+    if (this.protocolType === null) return sinceCommit;
+    if (this.state === "Empty") {
+      return this.stateTimestampMs === -1 ? sinceCommit : () => this.stateTimestampMs;
+    }
+    const knowsTopics = this.usesConsumerProtocol && this.subscribedTopics !== null;
+    return this.state === "Stable" && knowsTopics ? sinceCommit : null;
+  }
+
+  tombstones(): GroupRecord[] {
+    return [groupTombstone(this.groupId)];
   }
 
   #countProtocols(member: Member, change: 1 | -1): void {

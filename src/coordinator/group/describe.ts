@@ -2,7 +2,6 @@
 
 import { ErrorCode } from "../../protocol/error_codes.ts";
 import { type ClassicGroup, NO_BYTES } from "./classic_group.ts";
-import { keptState } from "./kept_groups.ts";
 import type { GroupShardState } from "./shard_state.ts";
 import type { DescribedGroup, ListedGroup, RequestOf } from "./types.ts";
 
@@ -13,24 +12,19 @@ export function stepListGroups(shard: GroupShardState, event: RequestOf<"listGro
   const states = new Set(event.statesFilter.map((state) => state.toLowerCase()));
   const types = new Set(event.typesFilter.map((type) => type.toLowerCase()));
   const groups: ListedGroup[] = [];
-  const add = (groupId: string, groupType: string, groupState: string, protocolType = groupType) => {
-    if (states.size > 0 && !states.has(groupState.toLowerCase())) return;
-    if (types.size > 0 && !types.has(groupType)) return;
-    groups.push({ groupId, protocolType, groupState, groupType });
-  };
   for (const { groupId, type, state, protocolType } of shard.groups.values()) {
-    add(groupId, type, state, protocolType ?? "");
+    if (states.size > 0 && !states.has(state.toLowerCase())) continue;
+    if (types.size > 0 && !types.has(type)) continue;
+    groups.push({ groupId, protocolType: protocolType ?? "", groupState: state, groupType: type });
   }
-  for (const { groupId, type, state } of shard.consumerGroups.values()) add(groupId, type, state);
-  for (const group of shard.keptGroups.values()) add(group.groupId, group.type, keptState(shard, group));
   shard.reply(event.token, { errorCode: ErrorCode.NONE, groups });
 }
 
 export function stepDescribeGroups(shard: GroupShardState, event: RequestOf<"describeGroups">): void {
   const groups = event.groupIds.map((groupId) => {
-    const group = shard.groups.get(groupId);
+    const group = shard.groupOf(groupId, "classic");
     if (group !== undefined && group.state !== "Dead") return describe(group);
-    const why = group === undefined && shard.hasGroup(groupId) ? "is not a classic group" : "not found";
+    const why = group === undefined && shard.groups.has(groupId) ? "is not a classic group" : "not found";
     return describeMissing(groupId, event.context.apiVersion, why);
   });
   shard.reply(event.token, { groups });

@@ -56,7 +56,7 @@ import { stepDescribeGroups, stepListGroups } from "./describe.ts";
 import { stepHeartbeat } from "./heartbeat.ts";
 import { type InFlightAppend, notify } from "./in_flight.ts";
 import { stepJoinGroup } from "./join.ts";
-import type { KeptGroup } from "./kept_groups.ts";
+import { KeptGroup } from "./kept_groups.ts";
 import { stepLeaveGroup } from "./leave.ts";
 import { stepEndTransaction, stepOffsetCommit } from "./offset_commit.ts";
 import { stepDeleteGroups, stepOffsetDelete, stepTopicsDeleted } from "./offset_delete.ts";
@@ -139,12 +139,12 @@ export class GroupShard {
   }
 
   get groupCount(): number {
-    return this.#state.groups.size + this.#state.consumerGroups.size;
+    return this.#state.groups.size;
   }
 
   /** Groups that are kept for a release that serves them. */
   get keptGroups(): Iterable<Pick<KeptGroup, "groupId" | "type">> {
-    return this.#state.keptGroups.values();
+    return [...this.#state.groupsOf("share"), ...this.#state.groupsOf("streams")];
   }
 
   get offsetCount(): number {
@@ -171,11 +171,10 @@ export class GroupShard {
 
   /** All groups, for metrics; those that come or go between two of them are seen or not. */
   *summaries(): Generator<GroupSummary> {
-    const { groups, consumerGroups, offsets } = this.#state;
-    for (const { groupId, state, members, generationId } of groups.values()) {
-      yield { groupId, state, members: members.size, generationId, offsets: offsets.group(groupId) };
-    }
-    for (const { groupId, state, members, epoch } of consumerGroups.values()) {
+    const { groups, offsets } = this.#state;
+    for (const group of groups.values()) {
+      if (group instanceof KeptGroup) continue;
+      const { groupId, state, members, epoch } = group;
       yield { groupId, state, members: members.size, generationId: epoch, offsets: offsets.group(groupId) };
     }
   }
@@ -311,7 +310,7 @@ function onDeadline(state: GroupShardState, deadline: Deadline<GroupTimer>): voi
 function onUnload(state: GroupShardState): void {
   state.phase = "unloaded";
   const errorCode = ErrorCode.NOT_COORDINATOR;
-  for (const group of state.groups.values()) {
+  for (const group of state.groupsOf("classic")) {
     for (const member of group.members.values()) {
       answerJoin(state, group, member, (waiting) => joinError(waiting, errorCode, member.memberId));
       answerSync(state, group, member, errorCode);
@@ -326,8 +325,6 @@ function onUnload(state: GroupShardState): void {
   state.deadlines.clear();
   state.sweep = null;
   state.groups.clear();
-  state.consumerGroups.clear();
-  state.keptGroups.clear();
   state.offsets.clear();
   state.pendingOffsets.clear();
 }

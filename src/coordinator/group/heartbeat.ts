@@ -13,9 +13,9 @@ export function stepHeartbeat(shard: GroupShardState, { token, request }: Reques
 
 function heartbeat(shard: GroupShardState, request: HeartbeatRequest): number {
   if (request.groupId === "") return ErrorCode.INVALID_GROUP_ID;
-  const consumerGroup = shard.consumerGroups.get(request.groupId);
+  const consumerGroup = shard.groupOf(request.groupId, "consumer");
   if (consumerGroup !== undefined) return beatInConsumerGroup(shard, consumerGroup, request);
-  const group = shard.groups.get(request.groupId);
+  const group = shard.groupOf(request.groupId, "classic");
   if (group === undefined) return ErrorCode.UNKNOWN_MEMBER_ID;
   if (group.state === "Dead") return ErrorCode.COORDINATOR_NOT_AVAILABLE;
   const errorCode = validateGeneration(group, request, request.generationId);

@@ -17,7 +17,6 @@ import {
   type Waiting,
 } from "./classic_group.ts";
 import { joinConsumerGroup } from "./consumer/classic_members.ts";
-import { groupTombstones } from "./consumer/records.ts";
 import { Deadline } from "./deadlines.ts";
 import {
   dropMember,
@@ -57,19 +56,19 @@ export function stepJoinGroup(shard: GroupShardState, event: RequestOf<"joinGrou
   if (shard.isWriting(request.groupId)) {
     return void shard.defer(request.groupId, event);
   }
-  const consumerGroup = shard.consumerGroups.get(request.groupId);
+  const consumerGroup = shard.groupOf(request.groupId, "consumer");
   if (consumerGroup !== undefined) {
     if (consumerGroup.members.size > 0) {
       return joinConsumerGroup(shard, consumerGroup, event, join.protocols);
     }
     // The id becomes that of a classic group, with the offsets, by the time the client asks again.
-    shard.write(request.groupId, groupTombstones(consumerGroup), () => {});
+    shard.write(request.groupId, consumerGroup.tombstones(), () => {});
     return refuse(shard, join, ErrorCode.COORDINATOR_LOAD_IN_PROGRESS);
   }
-  if (shard.keptGroups.has(request.groupId)) {
+  if ((shard.groups.get(request.groupId)?.type ?? "classic") !== "classic") {
     return refuse(shard, join, ErrorCode.INCONSISTENT_GROUP_PROTOCOL, "");
   }
-  let group = shard.groups.get(request.groupId);
+  let group = shard.groupOf(request.groupId, "classic");
   if (group === undefined) {
     // A client with a member id was in the group once, but this coordinator does not know it.
     if (request.memberId !== "") return refuse(shard, join, ErrorCode.UNKNOWN_MEMBER_ID);

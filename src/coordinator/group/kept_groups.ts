@@ -5,7 +5,7 @@
  */
 
 import { ErrorCode } from "../../protocol/error_codes.ts";
-import type { OffsetCommitRequest } from "../../protocol/messages/08_offset_commit.ts";
+import type { Commit, Group } from "./group.ts";
 import type { GroupShardState } from "./shard_state.ts";
 
 /** The content of a record of such a group in `__consumer_offsets`; a null value is a tombstone. */
@@ -26,15 +26,21 @@ export interface KeptRecord {
 /** How long Kafka waits for members of such groups by default, once a coordinator has loaded them. */
 const SESSION_TIMEOUT_MS = 45_000;
 
-export class KeptGroup {
+export class KeptGroup implements Group {
   readonly groupId: string;
   readonly type: "share" | "streams";
+  readonly protocolType: string;
+  readonly epoch = 0;
+  /** The members are not tracked. */
+  readonly members = { size: 0 };
   /** Its records in the log, by the text of their keys. */
   readonly records = new Map<string, KeptRecord>();
+  readonly #shard: GroupShardState;
 
-  constructor({ key, groupType }: KeptRecord) {
+  constructor(shard: GroupShardState, { key, groupType }: KeptRecord) {
+    this.#shard = shard;
     this.groupId = key.groupId;
-    this.type = groupType;
+    this.protocolType = this.type = groupType;
   }
 
   apply(record: KeptRecord): void {
@@ -46,34 +52,53 @@ export class KeptGroup {
   get hasState(): boolean {
     return [...this.records.values()].some(({ hasState }) => hasState);
   }
-}
 
-/** Members cannot send heartbeats here: after the time of a session they are gone. */
-export function keptState({ now, loadedAtMs }: GroupShardState, { records }: KeptGroup): "Empty" | "Stable" {
-  const hasMembers = [...records.values()].some(({ memberId }) => memberId !== null);
-  return hasMembers && now.monotonicMs < loadedAtMs + SESSION_TIMEOUT_MS ? "Stable" : "Empty";
+  /** Members cannot send heartbeats here: after the time of a session they are gone. */
+  get state(): "Empty" | "Stable" {
+    const { now, loadedAtMs } = this.#shard;
+    const hasMembers = [...this.records.values()].some(({ memberId }) => memberId !== null);
+    return hasMembers && now.monotonicMs < loadedAtMs + SESSION_TIMEOUT_MS ? "Stable" : "Empty";
+  }
+
+  /** Share groups have no offsets, and those of a streams group are its members'. */
+  checkCommit({ type, request }: Commit): number {
+    if (this.type === "share") return ErrorCode.GROUP_ID_NOT_FOUND;
+    const { generationIdOrMemberEpoch: epoch, memberId, groupInstanceId } = request;
+    const isAnonymous = type === "txnOffsetCommit" && epoch === -1 && memberId === "" &&
+      groupInstanceId === null;
+    const isOfNobody = epoch < 0 && this.state === "Empty";
+    return isAnonymous || isOfNobody ? ErrorCode.NONE : ErrorCode.UNKNOWN_MEMBER_ID;
+  }
+
+  checkOffsetFetch(): number {
+    return ErrorCode.NONE;
+  }
+
+  checkOffsetDelete(): number {
+    return ErrorCode.GROUP_ID_NOT_FOUND;
+  }
+
+  subscription(): () => boolean {
+    return () => true;
+  }
+
+  retentionStart(): null {
+    return null;
+  }
+
+  tombstones(): KeptRecord[] {
+    return Array.from(this.records.values(), (record) => ({ ...record, value: null }));
+  }
 }
 
 /** Applies a record that was loaded, or that the shard has committed. */
 export function applyKept(shard: GroupShardState, record: KeptRecord): void {
   const { groupId } = record.key;
-  const group = shard.keptGroups.get(groupId) ?? new KeptGroup(record);
+  let group = shard.groupOf(groupId, record.groupType);
+  if (group === undefined) {
+    if (record.value === null) return;
+    shard.putGroup(group = new KeptGroup(shard, record));
+  }
   group.apply(record);
-  if (group.records.size > 0) shard.keptGroups.set(groupId, group);
-  else shard.keptGroups.delete(groupId);
-}
-
-type Commit = Pick<OffsetCommitRequest, "generationIdOrMemberEpoch" | "memberId" | "groupInstanceId">;
-
-/** Whether offsets may be committed: share groups have none, and those of a streams group are its members'. */
-export function checkKeptCommit(
-  shard: GroupShardState,
-  group: KeptGroup,
-  { request, isTransactional }: { readonly request: Commit; readonly isTransactional: boolean },
-): number {
-  if (group.type === "share") return ErrorCode.GROUP_ID_NOT_FOUND;
-  const { generationIdOrMemberEpoch: epoch, memberId, groupInstanceId } = request;
-  const isAnonymous = isTransactional && epoch === -1 && memberId === "" && groupInstanceId === null;
-  const isOfNobody = epoch < 0 && keptState(shard, group) === "Empty";
-  return isAnonymous || isOfNobody ? ErrorCode.NONE : ErrorCode.UNKNOWN_MEMBER_ID;
+  if (group.records.size === 0) shard.groups.delete(groupId);
 }

@@ -27,11 +27,11 @@ export function stepLeaveGroup(shard: GroupShardState, event: RequestOf<"leaveGr
     ? [{ memberId: request.memberId, groupInstanceId: null, reason: null }]
     : request.members;
   if (shard.defer(request.groupId, event)) return;
-  const consumerGroup = shard.consumerGroups.get(request.groupId);
+  const consumerGroup = shard.groupOf(request.groupId, "consumer");
   if (consumerGroup !== undefined) {
     return leaveConsumerGroup(shard, consumerGroup, { token, context, members });
   }
-  const group = shard.groups.get(request.groupId);
+  const group = shard.groupOf(request.groupId, "classic");
   if (request.groupId === "") return shard.reply(token, leaveError(ErrorCode.INVALID_GROUP_ID));
   if (group?.state === "Dead") return shard.reply(token, leaveError(ErrorCode.COORDINATOR_NOT_AVAILABLE));
   if (group === undefined) {

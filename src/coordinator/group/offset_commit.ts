@@ -9,20 +9,15 @@
 
 import { ErrorCode } from "../../protocol/error_codes.ts";
 import type { OffsetCommitRequest, OffsetCommitResponse } from "../../protocol/messages/08_offset_commit.ts";
-import type { ClassicGroup } from "./classic_group.ts";
-import { checkCommit } from "./consumer/commit_check.ts";
-import { checkKeptCommit } from "./kept_groups.ts";
+import type { Commit } from "./group.ts";
 import { offsetCommitRecord } from "./records.ts";
 import type { GroupShardState } from "./shard_state.ts";
 import type { GroupRecord, RequestOf } from "./types.ts";
-import { validateGeneration } from "./validate.ts";
 
 /** From these versions on a client knows the errors of consumer groups (KIP-848, KIP-1319). */
-const CONSUMER_ERRORS_FROM = { commit: 9, txnCommit: 6 };
+const CONSUMER_ERRORS_FROM = { offsetCommit: 9, txnOffsetCommit: 6 };
 /** The value that leaves the retention to the broker. */
 const NO_RETENTION_TIME = -1;
-
-type Commit = RequestOf<"offsetCommit" | "txnOffsetCommit">;
 
 export function stepOffsetCommit(shard: GroupShardState, commit: Commit): void {
   const { token, request } = commit;
@@ -30,8 +25,8 @@ export function stepOffsetCommit(shard: GroupShardState, commit: Commit): void {
   if (errorCode !== ErrorCode.NONE) return shard.reply(token, commitError(request, errorCode));
 
   const { groupId, memberId } = request;
-  const isClassic = !shard.consumerGroups.has(groupId) && !shard.keptGroups.has(groupId);
-  const group = isClassic ? shard.groups.get(groupId) ?? shard.createGroup(groupId) : null;
+  if (!shard.groups.has(groupId)) shard.createGroup(groupId);
+  const group = shard.groupOf(groupId, "classic") ?? null;
   const member = group?.members.get(memberId);
   if (member !== undefined && commit.type === "offsetCommit") shard.armSession(member);
   const { records, response } = readCommit(shard, request);
@@ -61,42 +56,18 @@ export function commitError(
   };
 }
 
-function validateCommit(shard: GroupShardState, { type, request, context }: Commit): number {
-  const { groupId, generationIdOrMemberEpoch: generationId } = request;
-  const isTransactional = type === "txnOffsetCommit";
-  const knowsErrors = context.apiVersion >= CONSUMER_ERRORS_FROM[isTransactional ? "txnCommit" : "commit"];
-  const kept = shard.keptGroups.get(groupId);
-  if (kept !== undefined) return checkKeptCommit(shard, kept, { request, isTransactional });
-  const consumerGroup = shard.consumerGroups.get(groupId);
-  if (consumerGroup !== undefined) {
-    const errorCode = checkCommit(consumerGroup, request, isTransactional ? null : context.apiVersion);
-    return errorCode === ErrorCode.STALE_MEMBER_EPOCH && !knowsErrors
-      ? ErrorCode.ILLEGAL_GENERATION
-      : errorCode;
+function validateCommit(shard: GroupShardState, commit: Commit): number {
+  const { type, request, context } = commit;
+  const knowsErrors = context.apiVersion >= CONSUMER_ERRORS_FROM[type];
+  const group = shard.groups.get(request.groupId);
+  if (group === undefined) {
+    if (request.generationIdOrMemberEpoch < 0) return ErrorCode.NONE;
+    return knowsErrors ? ErrorCode.GROUP_ID_NOT_FOUND : ErrorCode.ILLEGAL_GENERATION;
   }
-  const group = shard.groups.get(groupId);
-  if (group !== undefined) return validateClassicCommit(group, request, isTransactional);
-  if (generationId < 0) return ErrorCode.NONE;
-  return knowsErrors ? ErrorCode.GROUP_ID_NOT_FOUND : ErrorCode.ILLEGAL_GENERATION;
-}
-
-function validateClassicCommit(
-  group: ClassicGroup,
-  request: Commit["request"],
-  isTransactional: boolean,
-): number {
-  if (group.state === "Dead") return ErrorCode.COORDINATOR_NOT_AVAILABLE;
-  const generationId = request.generationIdOrMemberEpoch;
-  if (generationId < 0 && group.state === "Empty") return ErrorCode.NONE;
-  const asMember = generationId >= 0 || request.memberId !== "" || request.groupInstanceId !== null;
-  if (!asMember) {
-    return isTransactional || group.state === "Empty" ? ErrorCode.NONE : ErrorCode.UNKNOWN_MEMBER_ID;
-  }
-  const errorCode = validateGeneration(group, request, generationId);
-  if (errorCode !== ErrorCode.NONE) return errorCode;
-  // The member has joined this generation but cannot know yet what it owns in it.
-  const isTooEarly = !isTransactional && group.state === "CompletingRebalance";
-  return isTooEarly ? ErrorCode.REBALANCE_IN_PROGRESS : ErrorCode.NONE;
+  const errorCode = group.checkCommit(commit);
+  return errorCode === ErrorCode.STALE_MEMBER_EPOCH && !knowsErrors
+    ? ErrorCode.ILLEGAL_GENERATION
+    : errorCode;
 }
 
 /** The records of a commit, and the response that is true once they are committed. */

@@ -10,10 +10,8 @@ import { addTo } from "../../core/lists.ts";
 import { ZERO_UUID } from "../../core/uuid.ts";
 import { appendErrorToResponse } from "../append_error.ts";
 import type { ClassicGroup } from "./classic_group.ts";
-import type { ConsumerGroup } from "./consumer/consumer_group.ts";
-import { groupTombstones } from "./consumer/records.ts";
-import { type KeptGroup, keptState } from "./kept_groups.ts";
-import { groupTombstone, offsetTombstone } from "./records.ts";
+import { type Group, isOfType } from "./group.ts";
+import { offsetTombstone } from "./records.ts";
 import type { GroupShardState } from "./shard_state.ts";
 import type { DeletedGroup, DeletedTopic, GroupRecord, RequestOf } from "./types.ts";
 
@@ -21,13 +19,11 @@ export function stepOffsetDelete(
   shard: GroupShardState,
   { token, request }: RequestOf<"offsetDelete">,
 ): void {
-  const classic = shard.groups.get(request.groupId);
-  const group = shard.consumerGroups.get(request.groupId) ?? classic;
-  const errorCode = validateOffsetDelete(group, request.groupId);
-  if (errorCode !== ErrorCode.NONE || group === undefined) {
-    return shard.reply(token, deleteError(errorCode));
-  }
-  const mayBeInFlight = classic === undefined || classic.appendsInFlight > 0;
+  if (request.groupId === "") return shard.reply(token, deleteError(ErrorCode.INVALID_GROUP_ID));
+  const group = shard.groups.get(request.groupId);
+  const errorCode = group?.checkOffsetDelete() ?? ErrorCode.GROUP_ID_NOT_FOUND;
+  if (errorCode !== ErrorCode.NONE || group === undefined) return shard.reply(token, deleteError(errorCode));
+  const mayBeInFlight = shard.mayHaveAppends(group.groupId);
 
   const records: GroupRecord[] = [];
   const isSubscribed = group.subscription();
@@ -50,7 +46,7 @@ export function stepOffsetDelete(
   const response: OffsetDeleteResponse = { errorCode: ErrorCode.NONE, throttleTimeMs: 0, topics };
   if (records.length === 0) return shard.reply(token, response);
   shard.append({
-    group: classic ?? null,
+    group: isOfType(group, "classic") ? group : null,
     records,
     onSettled: shard.replyWhenSettled(token, response, deleteError),
   });
@@ -58,15 +54,6 @@ export function stepOffsetDelete(
 
 export function deleteError(errorCode: number): OffsetDeleteResponse {
   return { errorCode, throttleTimeMs: 0, topics: [] };
-}
-
-function validateOffsetDelete(group: ClassicGroup | ConsumerGroup | undefined, groupId: string): number {
-  if (groupId === "") return ErrorCode.INVALID_GROUP_ID;
-  if (group === undefined || group.state === "Dead") return ErrorCode.GROUP_ID_NOT_FOUND;
-  if (group.type === "consumer") return ErrorCode.NONE;
-  // The broker only knows the topics of consumers; members of other groups may use any topic.
-  const active = group.state !== "Empty" && !group.usesConsumerProtocol;
-  return active ? ErrorCode.NON_EMPTY_GROUP : ErrorCode.NONE;
 }
 
 type OnDeleted = (errorCode: number, errorMessage?: string | null) => void;
@@ -88,58 +75,38 @@ export function stepDeleteGroups(
 
 function deleteGroup(shard: GroupShardState, groupId: string, onDone: OnDeleted): void {
   if (shard.isWriting(groupId)) return onDone(ErrorCode.COORDINATOR_LOAD_IN_PROGRESS);
-  const kept = shard.keptGroups.get(groupId);
-  if (kept !== undefined) return deleteKeptGroup(shard, kept, onDone);
-  const consumerGroup = shard.consumerGroups.get(groupId);
-  if (consumerGroup !== undefined) return deleteConsumerGroup(shard, consumerGroup, onDone);
   const group = shard.groups.get(groupId);
   if (group === undefined || group.state === "Dead") return onDone(ErrorCode.GROUP_ID_NOT_FOUND);
   if (group.state !== "Empty") return onDone(ErrorCode.NON_EMPTY_GROUP);
-  buryGroup(shard, group, { reason: "deleted", onSettled: onDone });
-}
-
-/** Removes all that `__consumer_offsets` has of a group, unless there is more of it elsewhere. */
-function deleteKeptGroup(shard: GroupShardState, group: KeptGroup, onDone: OnDeleted): void {
-  const { groupId } = group;
-  if (keptState(shard, group) !== "Empty") return onDone(ErrorCode.NON_EMPTY_GROUP);
-  if (group.hasState) {
+  if (isOfType(group, "share") && group.hasState) {
     const why =
       `Group ${groupId} has positions in __share_group_state, which this release keeps as they are.`;
     return onDone(ErrorCode.GROUP_DELETION_FAILED, why);
   }
-  const records = offsetTombstones(shard, groupId);
-  for (const record of group.records.values()) records.push({ ...record, value: null });
-  shard.write(groupId, records, onDone);
+  buryGroup(shard, group, { reason: "deleted", onSettled: onDone });
 }
 
-function deleteConsumerGroup(shard: GroupShardState, group: ConsumerGroup, onDone: OnDeleted): void {
-  if (group.members.size > 0) return onDone(ErrorCode.NON_EMPTY_GROUP);
-  buryConsumerGroup(shard, group, onDone);
+interface Burial {
+  readonly reason: string;
+  readonly onSettled?: (errorCode: number) => void;
 }
 
-/** Removes a consumer group without members and all its offsets. */
-export function buryConsumerGroup(
-  shard: GroupShardState,
-  group: ConsumerGroup,
-  onSettled: (errorCode: number) => void = () => {},
-): void {
-  const { groupId } = group;
-  const records = offsetTombstones(shard, groupId);
-  for (const tombstone of groupTombstones(group)) records.push(tombstone);
-  shard.write(groupId, records, onSettled);
+/** Removes an empty group and all its offsets. */
+export function buryGroup(shard: GroupShardState, group: Group, options: Burial): void {
+  const records = offsetTombstones(shard, group.groupId).concat(group.tombstones());
+  if (isOfType(group, "classic")) buryClassicGroup(shard, group, { ...options, records });
+  else shard.write(group.groupId, records, options.onSettled ?? (() => {}));
 }
 
 /**
- * Removes an empty group and all its offsets. Until that is committed the group is Dead, and requests for it get a
- * retriable error. If the commit fails, the group is as it was.
+ * Until the records are committed the group is Dead, and requests for it get a retriable error. If the commit fails,
+ * the group is as it was.
  */
-export function buryGroup(
+function buryClassicGroup(
   shard: GroupShardState,
   group: ClassicGroup,
-  options: { readonly reason: string; readonly onSettled?: (errorCode: number) => void },
+  { records, ...options }: Burial & { readonly records: readonly GroupRecord[] },
 ): void {
-  const records = offsetTombstones(shard, group.groupId);
-  records.push(groupTombstone(group.groupId));
   const { state, stateTimestampMs } = group;
   shard.transition(group, "Dead", options.reason);
   shard.disarmGroup(group);
@@ -176,7 +143,7 @@ export function stepTopicsDeleted(
   ]);
   for (const groupId of groupIds) {
     const records = offsetTombstones(shard, groupId, { selects: isGone, topics: topicIds.keys(), inFlight });
-    if (records.length > 0) shard.append({ group: shard.groups.get(groupId) ?? null, records });
+    if (records.length > 0) shard.append({ group: shard.groupOf(groupId, "classic") ?? null, records });
   }
 }
 
@@ -218,8 +185,8 @@ function offsetTombstones(
     for (const [partition, value] of offsets.get(topic) ?? []) add(topic, partition, value);
   }
   for (const { key, value } of shard.pendingOffsets.group(groupId)) add(key.topic, key.partition, value);
-  const appends = shard.groups.get(groupId)?.appendsInFlight ?? (shard.hasGroup(groupId) ? 1 : 0);
-  for (const record of appends === 0 ? [] : (inFlight ?? recordsInFlight(shard)).get(groupId) ?? []) {
+  const byGroup = shard.mayHaveAppends(groupId) ? inFlight ?? recordsInFlight(shard) : undefined;
+  for (const record of byGroup?.get(groupId) ?? []) {
     if (record.type !== "offsetCommit" || record.value === null) continue;
     add(record.key.topic, record.key.partition, record.value);
   }

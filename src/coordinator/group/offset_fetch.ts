@@ -8,7 +8,6 @@ import { eachOnce } from "../../core/lists.ts";
 import { ZERO_UUID } from "../../core/uuid.ts";
 import { ErrorCode } from "../../protocol/error_codes.ts";
 import type { OffsetCommitValue } from "../../protocol/records/offsets.ts";
-import { checkOffsetFetch } from "./consumer/commit_check.ts";
 import { type GroupOffsets, NO_OFFSETS } from "./offset_store.ts";
 import type { GroupShardState } from "./shard_state.ts";
 import type { OffsetFetchGroup, OffsetFetchGroupResult, RequestOf } from "./types.ts";
@@ -18,13 +17,9 @@ type FetchedPartition = OffsetFetchGroupResult["topics"][number]["partitions"][n
 
 export function stepOffsetFetch(shard: GroupShardState, event: RequestOf<"offsetFetch">): void {
   const { token, group, requireStable } = event;
-  const consumerGroup = shard.consumerGroups.get(group.groupId);
-  const errorCode = consumerGroup === undefined ? ErrorCode.NONE : checkOffsetFetch(consumerGroup, group);
+  const errorCode = shard.groups.get(group.groupId)?.checkOffsetFetch(group) ?? ErrorCode.NONE;
   if (errorCode !== ErrorCode.NONE) return shard.reply(token, fetchError(group, errorCode));
-  const mayBeInFlight = consumerGroup === undefined
-    ? (shard.groups.get(group.groupId)?.appendsInFlight ?? 0) > 0
-    : shard.inFlight.size > 0;
-  const waits = requireStable && mayBeInFlight;
+  const waits = requireStable && shard.mayHaveAppends(group.groupId);
   if (!waits) return shard.reply(token, fetchOffsets(shard, event));
   // A stable answer includes the commits that are on their way. Consumers older than 3.9 do not retry a time-out,
   // but all of them look for the coordinator again.
@@ -47,7 +42,7 @@ function fetchOffsets(
   { group, requireStable }: RequestOf<"offsetFetch">,
 ): OffsetFetchGroupResult {
   const { groupId } = group;
-  const isThere = shard.hasGroup(groupId) && shard.groups.get(groupId)?.state !== "Dead";
+  const isThere = (shard.groups.get(groupId)?.state ?? "Dead") !== "Dead";
   const offsets = isThere ? shard.offsets.group(groupId) : NO_OFFSETS;
   const answer = (topic: string, index: number, value: OffsetCommitValue | undefined) =>
     requireStable && shard.pendingOffsets.has(groupId, topic, index)

@@ -1,6 +1,6 @@
 /** Builds the records of `__consumer_offsets` in the versions that Kafka 4.4 writes. */
 
-import { type ClassicGroup, NO_BYTES } from "./classic_group.ts";
+import type { ClassicGroup } from "./classic_group.ts";
 import type { GroupRecord } from "./types.ts";
 import type { OffsetCommitKey, OffsetCommitValue } from "../../protocol/records/offsets.ts";
 
@@ -25,7 +25,7 @@ export function groupMetadataRecord(
       rebalanceTimeout: member.rebalanceTimeoutMs,
       sessionTimeout: member.sessionTimeoutMs,
       subscription: group.metadataOf(member),
-      assignment: assignments.get(member.memberId) ?? NO_BYTES,
+      assignment: assignments.get(member.memberId) ?? new Uint8Array(0),
     });
   }
   return {

@@ -8,7 +8,7 @@ import { ConsumerGroup } from "./consumer/consumer_group.ts";
 import type { ConsumerGroupRecord } from "./consumer/record_types.ts";
 import { applyToGroup } from "./consumer/records.ts";
 import { watchMember } from "./consumer/removal.ts";
-import { applyKept } from "./kept_groups.ts";
+import { applyKept, KeptGroup } from "./kept_groups.ts";
 import { prepareRebalance } from "./rebalance.ts";
 import type { GroupShardState } from "./shard_state.ts";
 import type { GroupRecord } from "./types.ts";
@@ -22,26 +22,27 @@ export function applyRecord(shard: GroupShardState, record: GroupRecord, produce
   if (record.type === "kept") return applyKept(shard, record);
   if (record.type !== "groupMetadata") return applyToConsumerGroup(shard, record);
   const groupId = record.key.group;
-  const group = shard.groups.get(groupId);
+  const group = shard.groupOf(groupId, "classic");
   if (record.value === null) {
     if (group !== undefined) shard.dropGroup(group);
-  } else if (shard.phase === "loading") shard.groups.set(groupId, groupOf(groupId, record.value));
+  } else if (shard.phase === "loading" && !(shard.groups.get(groupId) instanceof KeptGroup)) {
+    shard.putGroup(groupOf(groupId, record.value));
+  }
 }
 
 /** A group begins with its first record, whichever that is, and ends with the tombstone of its epoch. */
 function applyToConsumerGroup(shard: GroupShardState, record: ConsumerGroupRecord): void {
   const { groupId } = record.key;
-  let group = shard.consumerGroups.get(groupId);
+  let group = shard.groupOf(groupId, "consumer");
   if (record.type === "consumerGroup" && record.value === null) {
-    shard.consumerGroups.delete(groupId);
+    if (group === undefined) return;
+    shard.groups.delete(groupId);
     if (shard.phase === "serving" && shard.offsets.hasGroup(groupId)) shard.createGroup(groupId);
     return;
   }
   if (group === undefined) {
     if (record.value === null) return;
-    const classic = shard.groups.get(groupId);
-    if (classic !== undefined) shard.dropGroup(classic);
-    shard.consumerGroups.set(groupId, group = new ConsumerGroup(groupId));
+    shard.putGroup(group = new ConsumerGroup(groupId));
   }
   applyToGroup(group, record);
   if (shard.phase !== "serving") return;
@@ -57,7 +58,9 @@ function applyOffset(
 ): void {
   const { offsets, pendingOffsets } = shard;
   // The offset was on its way while its group was deleted.
-  if (value !== null && shard.phase === "serving" && !shard.hasGroup(key.group)) shard.createGroup(key.group);
+  if (value !== null && shard.phase === "serving" && !shard.groups.has(key.group)) {
+    shard.createGroup(key.group);
+  }
   if (producerId >= 0 && value !== null) return pendingOffsets.add(producerId, key, value);
   if (value === null) pendingOffsets.remove(key);
   else pendingOffsets.supersede(key);
@@ -72,23 +75,22 @@ export function applyMarker(
   for (const { key, value } of shard.pendingOffsets.end(producerId, committed)) {
     if (committed && value !== null) shard.offsets.apply(key, value);
     if (shard.phase === "loading") continue;
-    const group = shard.groups.get(key.group);
+    const group = shard.groupOf(key.group, "classic");
     if (group !== undefined) shard.dropIfTrivial(group);
-    else if (shard.offsets.hasGroup(key.group) && !shard.hasGroup(key.group)) shard.createGroup(key.group);
+    else if (shard.offsets.hasGroup(key.group) && !shard.groups.has(key.group)) shard.createGroup(key.group);
   }
 }
 
 /** The whole log has been replayed: offsets get their groups, members their sessions. */
 export function finishLoading(shard: GroupShardState): void {
   shard.loadedAtMs = shard.now.monotonicMs;
-  for (const groupId of shard.keptGroups.keys()) shard.groups.delete(groupId);
   for (const groupId of [...shard.offsets.groupIds(), ...shard.pendingOffsets.groupIds()]) {
-    if (!shard.hasGroup(groupId)) shard.createGroup(groupId);
+    if (!shard.groups.has(groupId)) shard.createGroup(groupId);
   }
-  for (const group of shard.consumerGroups.values()) {
+  for (const group of shard.groupsOf("consumer")) {
     for (const memberId of group.members.keys()) watchMember(shard, group, memberId);
   }
-  for (const group of shard.groups.values()) {
+  for (const group of shard.groupsOf("classic")) {
     for (const member of group.members.values()) shard.armSession(member);
     const isAssigned = group.members.size === 0 || group.leaderId !== null;
     group.leaderId ??= group.members.keys().next().value ?? null;

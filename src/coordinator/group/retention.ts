@@ -5,9 +5,8 @@
  */
 
 import type { OffsetCommitValue } from "../../protocol/records/offsets.ts";
-import type { ClassicGroup } from "./classic_group.ts";
-import type { ConsumerGroup } from "./consumer/consumer_group.ts";
-import { buryConsumerGroup, buryGroup } from "./offset_delete.ts";
+import { type Group, isOfType, type RetentionStart } from "./group.ts";
+import { buryGroup } from "./offset_delete.ts";
 import { offsetTombstone } from "./records.ts";
 import type { GroupShardState } from "./shard_state.ts";
 import type { GroupRecord } from "./types.ts";
@@ -18,7 +17,7 @@ const NEXT_SLICE_MS = 1;
 
 /** Looks at the next groups of a sweep, and arms the next slice or the next sweep. */
 export function onRetentionDeadline(shard: GroupShardState): void {
-  shard.sweep ??= allGroups(shard);
+  shard.sweep ??= shard.groups.values();
   let budget = SLICE;
   while (budget > 0) {
     const next = shard.sweep.next();
@@ -32,17 +31,10 @@ export function onRetentionDeadline(shard: GroupShardState): void {
   shard.armIn(shard.retention, NEXT_SLICE_MS);
 }
 
-function* allGroups(shard: GroupShardState): Generator<ClassicGroup | ConsumerGroup> {
-  yield* shard.groups.values();
-  yield* shard.consumerGroups.values();
-}
-
 /** Removes the expired offsets of a group, or the whole group; returns the number of offsets checked. */
-function expireOffsets(shard: GroupShardState, group: ClassicGroup | ConsumerGroup): number {
-  // The next sweep looks at groups with appends in flight.
-  const isBusy = shard.isWriting(group.groupId) || (group.type === "classic" && group.appendsInFlight > 0);
-  if (group.state === "Dead" || isBusy) return 0;
-  const startMs = retentionStart(group);
+function expireOffsets(shard: GroupShardState, group: Group): number {
+  // The next sweep looks at a group that is being written.
+  const startMs = shard.isWriting(group.groupId) ? null : group.retentionStart();
   if (startMs === null) return 0;
   const tombstones: GroupRecord[] = [];
   let seen = 0;
@@ -58,28 +50,12 @@ function expireOffsets(shard: GroupShardState, group: ClassicGroup | ConsumerGro
     }
   }
   const isPending = shard.pendingOffsets.hasGroup(group.groupId);
-  const gone = kept === 0 && !isPending && group.state === "Empty";
-  if (group.type === "consumer") {
-    if (gone) buryConsumerGroup(shard, group);
-    else if (tombstones.length > 0) shard.append({ group: null, records: tombstones });
-  } else if (gone && group.pendingJoin.size === 0) buryGroup(shard, group, { reason: "expired" });
-  else if (tombstones.length > 0) shard.append({ group, records: tombstones });
+  const classic = isOfType(group, "classic") ? group : null;
+  const isJoining = classic !== null && classic.pendingJoin.size > 0;
+  const gone = kept === 0 && !isPending && !isJoining && group.state === "Empty";
+  if (gone) buryGroup(shard, group, { reason: "expired" });
+  else if (tombstones.length > 0) shard.append({ group: classic, records: tombstones });
   return seen;
-}
-
-type RetentionStart = (value: OffsetCommitValue) => number;
-
-const sinceCommit: RetentionStart = (value) => value.commitTimestamp;
-
-/** From when on the retention time of a group's offsets runs; null while they do not expire at all. */
-function retentionStart(group: ClassicGroup | ConsumerGroup): RetentionStart | null {
-  if (group.type === "consumer") return sinceCommit;
-  if (group.protocolType === null) return sinceCommit;
-  if (group.state === "Empty") {
-    return group.stateTimestampMs === -1 ? sinceCommit : () => group.stateTimestampMs;
-  }
-  const knowsTopics = group.usesConsumerProtocol && group.subscribedTopics !== null;
-  return group.state === "Stable" && knowsTopics ? sinceCommit : null;
 }
 
 function isExpired(shard: GroupShardState, value: OffsetCommitValue, startMs: RetentionStart): boolean {

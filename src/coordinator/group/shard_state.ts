@@ -5,10 +5,9 @@ import { Deque } from "../../core/deque.ts";
 import { ErrorCode } from "../../protocol/error_codes.ts";
 import { appendErrorToResponse } from "../append_error.ts";
 import { ClassicGroup, type GroupTimer, type Member } from "./classic_group.ts";
-import type { ConsumerGroup } from "./consumer/consumer_group.ts";
 import { Deadline, Deadlines } from "./deadlines.ts";
+import { type Group, type GroupTypes, isOfType } from "./group.ts";
 import { type InFlightAppend, InFlightAppends, type OnSettled } from "./in_flight.ts";
-import type { KeptGroup } from "./kept_groups.ts";
 import { OffsetStore } from "./offset_store.ts";
 import { PendingOffsets } from "./pending_offsets.ts";
 import type { TopicsImage } from "../../metadata/image.ts";
@@ -42,11 +41,8 @@ export class GroupShardState {
   readonly config: GroupConfig;
   readonly newUuid: MemberIdSource;
   phase: "loading" | "serving" | "unloaded" = "loading";
-  readonly groups = new Map<string, ClassicGroup>();
-  /** An id belongs to a group of one kind: it is not in `groups` as well. */
-  readonly consumerGroups = new Map<string, ConsumerGroup>();
-  /** Groups that are kept but not served; their ids are in neither of the maps above. */
-  readonly keptGroups = new Map<string, KeptGroup>();
+  /** The groups of all types, by id. */
+  readonly groups = new Map<string, Group>();
   /** When the whole log had been read. */
   loadedAtMs = 0;
   /** The topics of the cluster; null until the driver has set them. */
@@ -57,7 +53,7 @@ export class GroupShardState {
   readonly deadlines = new Deadlines<GroupTimer>();
   readonly retention = new Deadline<GroupTimer>({ kind: "retention", group: null, memberId: "" });
   /** Where the sweep for expired offsets stands; null between sweeps. */
-  sweep: Iterator<ClassicGroup | ConsumerGroup> | null = null;
+  sweep: Iterator<Group> | null = null;
   now: Moment = { monotonicMs: 0, wallMs: 0 };
   #replies: Reply[] = [];
   #appends: Append[] = [];
@@ -200,8 +196,27 @@ export class GroupShardState {
     });
   }
 
-  hasGroup(groupId: string): boolean {
-    return this.groups.has(groupId) || this.consumerGroups.has(groupId) || this.keptGroups.has(groupId);
+  /** The group with this id, if it has this type. */
+  groupOf<Type extends keyof GroupTypes>(groupId: string, type: Type): GroupTypes[Type] | undefined {
+    const group = this.groups.get(groupId);
+    return isOfType(group, type) ? group : undefined;
+  }
+
+  *groupsOf<Type extends keyof GroupTypes>(type: Type): Generator<GroupTypes[Type]> {
+    for (const group of this.groups.values()) if (isOfType(group, type)) yield group;
+  }
+
+  /** Adds a group, in the place of a classic group with its id. */
+  putGroup(group: Group): void {
+    const classic = this.groupOf(group.groupId, "classic");
+    if (classic !== undefined) this.disarmGroup(classic);
+    this.groups.set(group.groupId, group);
+  }
+
+  /** Whether appends with offsets of a group may be in flight. Only classic groups count their appends. */
+  mayHaveAppends(groupId: string): boolean {
+    const group = this.groups.get(groupId);
+    return isOfType(group, "classic") ? group.appendsInFlight > 0 : group !== undefined;
   }
 
   createGroup(groupId: string): ClassicGroup {

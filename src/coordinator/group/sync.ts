@@ -16,9 +16,9 @@ const PROTOCOL_REQUIRED_FROM = 5;
 
 export function stepSyncGroup(shard: GroupShardState, event: RequestOf<"syncGroup">): void {
   const { token, context, request } = event;
-  const consumerGroup = shard.consumerGroups.get(request.groupId);
+  const consumerGroup = shard.groupOf(request.groupId, "consumer");
   if (consumerGroup !== undefined) return syncConsumerGroup(shard, consumerGroup, event);
-  const group = shard.groups.get(request.groupId);
+  const group = shard.groupOf(request.groupId, "classic");
   const errorCode = validateSync(group, request, context.apiVersion);
   const member = group?.members.get(request.memberId);
   if (errorCode !== ErrorCode.NONE || group === undefined || member === undefined) {

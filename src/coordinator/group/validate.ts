@@ -2,6 +2,7 @@
 
 import { ErrorCode } from "../../protocol/error_codes.ts";
 import type { ClassicGroup } from "./classic_group.ts";
+import type { Commit } from "./group.ts";
 
 /** The member that a request claims to come from. */
 export interface MemberIdentity {
@@ -31,4 +32,20 @@ export function validateGeneration(
   const errorCode = validateMember(group, identity);
   if (errorCode !== ErrorCode.NONE) return errorCode;
   return generationId === group.generationId ? ErrorCode.NONE : ErrorCode.ILLEGAL_GENERATION;
+}
+
+export function validateCommit(group: ClassicGroup, { type, request }: Commit): number {
+  const isTransactional = type === "txnOffsetCommit";
+  if (group.state === "Dead") return ErrorCode.COORDINATOR_NOT_AVAILABLE;
+  const generationId = request.generationIdOrMemberEpoch;
+  if (generationId < 0 && group.state === "Empty") return ErrorCode.NONE;
+  const asMember = generationId >= 0 || request.memberId !== "" || request.groupInstanceId !== null;
+  if (!asMember) {
+    return isTransactional || group.state === "Empty" ? ErrorCode.NONE : ErrorCode.UNKNOWN_MEMBER_ID;
+  }
+  const errorCode = validateGeneration(group, request, generationId);
+  if (errorCode !== ErrorCode.NONE) return errorCode;
+  // The member has joined this generation but cannot know yet what it owns in it.
+  const isTooEarly = !isTransactional && group.state === "CompletingRebalance";
+  return isTooEarly ? ErrorCode.REBALANCE_IN_PROGRESS : ErrorCode.NONE;
 }

@@ -3,6 +3,7 @@
 import { assert } from "../../core/assert.ts";
 import type { ClassicGroup, Member } from "./classic_group.ts";
 import type { ConsumerGroup } from "./consumer/consumer_group.ts";
+import { isOfType } from "./group.ts";
 import type { GroupShardState } from "./shard_state.ts";
 
 /** Throws an InvariantError unless everything that the steps rely on holds. */
@@ -11,18 +12,16 @@ export function verifyShard(shard: GroupShardState): void {
   for (const { group } of shard.inFlight) inFlight.set(group, (inFlight.get(group) ?? 0) + 1);
   for (const [groupId, group] of shard.groups) {
     assert(group.groupId === groupId, "a group is found under its id");
+    if (!isOfType(group, "classic")) continue;
     assert(group.appendsInFlight === (inFlight.get(group) ?? 0), `${groupId}: appends in flight are counted`);
     verifyMembers(group);
     verifyPhase(group);
   }
   if (shard.phase !== "serving") return;
   for (const groupId of [...shard.offsets.groupIds(), ...shard.pendingOffsets.groupIds()]) {
-    assert(shard.hasGroup(groupId), `${groupId}: offsets belong to a group`);
+    assert(shard.groups.has(groupId), `${groupId}: offsets belong to a group`);
   }
-  for (const [groupId, group] of shard.consumerGroups) {
-    assert(!shard.groups.has(groupId), `${groupId}: is a group of one kind`);
-    verifyConsumerGroup(group);
-  }
+  for (const group of shard.groupsOf("consumer")) verifyConsumerGroup(group);
 }
 
 function verifyConsumerGroup(group: ConsumerGroup): void {

@@ -21,14 +21,7 @@ import {
 import { readAssignment, readSubscription, withIds, writeAssignment } from "./embedded.ts";
 import type { NamedPartitions } from "./reconcile.ts";
 import { type FoundGroup, type Refusal, refuse } from "./refusals.ts";
-import {
-  currentRecord,
-  groupRecord,
-  groupTombstones,
-  memberRecord,
-  targetRecord,
-  targetsRecord,
-} from "./records.ts";
+import { currentRecord, groupRecord, memberRecord, targetRecord, targetsRecord } from "./records.ts";
 
 /** A classic group with members as one of the consumer protocol, for the first member that speaks it. */
 export function upgraded(shard: GroupShardState, classic: ClassicGroup): FoundGroup | Refusal {
@@ -143,13 +136,11 @@ export function downgrade(
   if (sum(Array.from(classic.members.values(), mostBytesOf)) > shard.config.maxRecordBytes) return false;
   // No leader has made these assignments, and they may leave out partitions. The record names none, so that a
   // coordinator that loads it rebalances too.
-  const records = [...groupTombstones(group), groupMetadataRecord(classic, assignments, null)];
+  const records = [...group.tombstones(), groupMetadataRecord(classic, assignments, null)];
   shard.write(groupId, records, onSettled, () => {
     // The log has refused the records.
-    if (shard.consumerGroups.has(groupId)) return;
-    const before = shard.groups.get(groupId);
-    if (before !== undefined) shard.dropGroup(before);
-    shard.groups.set(groupId, classic);
+    if (shard.groups.get(groupId) === group) return;
+    shard.putGroup(classic);
     for (const member of classic.members.values()) shard.armSession(member);
     prepareRebalance(shard, classic, "the last member of the consumer protocol has left");
   });

@@ -7,8 +7,13 @@ import type { Uuid } from "../../../core/ids.ts";
 import { isSameList } from "../../../core/lists.ts";
 import type { Long } from "../../../core/long.ts";
 import type { TopicsImage } from "../../../metadata/image.ts";
+import { ErrorCode } from "../../../protocol/error_codes.ts";
 import type { GroupTimer, MemberProtocol } from "../classic_group.ts";
 import type { Deadline } from "../deadlines.ts";
+import { type Commit, type Group, type RetentionStart, sinceCommit } from "../group.ts";
+import type { GroupRecord, OffsetFetchGroup } from "../types.ts";
+import { checkCommit, checkOffsetFetch } from "./commit_check.ts";
+import { groupTombstones } from "./tombstones.ts";
 
 /** Partitions by the id of their topic. */
 export type Assignment = ReadonlyMap<Uuid, readonly number[]>;
@@ -98,8 +103,9 @@ export function subscribedTopics(
   return new Set([...lists].flat());
 }
 
-export class ConsumerGroup {
+export class ConsumerGroup implements Group {
   readonly type = "consumer";
+  readonly protocolType = "consumer";
   readonly groupId: string;
   /** Counts changes of the members, their subscriptions and topics. */
   epoch = 1;
@@ -196,6 +202,26 @@ export class ConsumerGroup {
   subscription(): (topic: string) => boolean {
     const subscribed = subscribedTopics(this);
     return (topic) => subscribed.has(topic);
+  }
+
+  checkCommit({ type, request, context }: Commit): number {
+    return checkCommit(this, request, type === "txnOffsetCommit" ? null : context.apiVersion);
+  }
+
+  checkOffsetFetch(request: OffsetFetchGroup): number {
+    return checkOffsetFetch(this, request);
+  }
+
+  checkOffsetDelete(): number {
+    return ErrorCode.NONE;
+  }
+
+  retentionStart(): RetentionStart {
+    return sinceCommit;
+  }
+
+  tombstones(): GroupRecord[] {
+    return groupTombstones(this);
   }
 
   /** The partition may belong to another member by now. */

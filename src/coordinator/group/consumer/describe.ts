@@ -16,9 +16,9 @@ export function stepDescribeConsumerGroups(
   { token, groupIds, topics }: RequestOf<"describeConsumerGroups">,
 ): void {
   const groups = groupIds.map((groupId) => {
-    const group = shard.consumerGroups.get(groupId);
+    const group = shard.groupOf(groupId, "consumer");
     if (group !== undefined) return describe(shard, group, topics);
-    const why = shard.hasGroup(groupId) ? "is not a consumer group" : "not found";
+    const why = shard.groups.has(groupId) ? "is not a consumer group" : "not found";
     return describeConsumerError(groupId, ErrorCode.GROUP_ID_NOT_FOUND, `Group ${groupId} ${why}.`);
   });
   shard.reply(token, { groups });

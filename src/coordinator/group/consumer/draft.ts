@@ -18,7 +18,8 @@ import {
   NO_PARTITIONS,
   subscribedTopics,
 } from "./consumer_group.ts";
-import { groupRecord, patternRecord, patternTombstone, targetRecord, targetsRecord } from "./records.ts";
+import { groupRecord, patternRecord, targetRecord, targetsRecord } from "./records.ts";
+import { patternTombstone } from "./tombstones.ts";
 
 export class Draft {
   readonly group: ConsumerGroup;

@@ -38,7 +38,7 @@ export function stepConsumerHeartbeat(shard: GroupShardState, event: ConsumerHea
     assignment: isTold ? { topicPartitions: namedPartitions(member.assigned) } : null,
   };
   const answer = () => {
-    const group = shard.consumerGroups.get(groupId)!;
+    const group = shard.groupOf(groupId, "consumer")!;
     group.seenTopics = topics;
     for (const pattern of event.matches.keys()) {
       const matched = group.patterns.get(pattern);

@@ -87,11 +87,9 @@ export function findLeaving(
 
 /** A classic group becomes one of the consumer protocol with its first member that speaks it. */
 function groupToJoin(shard: GroupShardState, groupId: string): FoundGroup | Refusal {
-  const known = shard.consumerGroups.get(groupId);
-  if (known !== undefined) return { group: known, begins: [] };
-  if (shard.keptGroups.has(groupId)) return groupOf(shard, groupId);
-  const classic = shard.groups.get(groupId);
-  if (classic === undefined) return { group: new ConsumerGroup(groupId), begins: [] };
+  if (!shard.groups.has(groupId)) return { group: new ConsumerGroup(groupId), begins: [] };
+  const classic = shard.groupOf(groupId, "classic");
+  if (classic === undefined) return groupOf(shard, groupId);
   if (classic.state === "Empty") {
     return { group: new ConsumerGroup(groupId), begins: classic.persisted ? [groupTombstone(groupId)] : [] };
   }
@@ -99,9 +97,9 @@ function groupToJoin(shard: GroupShardState, groupId: string): FoundGroup | Refu
 }
 
 function groupOf(shard: GroupShardState, groupId: string, missing = `Consumer group ${groupId} not found.`) {
-  const group = shard.consumerGroups.get(groupId);
+  const group = shard.groupOf(groupId, "consumer");
   if (group !== undefined) return { group, begins: [] };
-  const errorMessage = shard.hasGroup(groupId) ? `Group ${groupId} is not a consumer group.` : missing;
+  const errorMessage = shard.groups.has(groupId) ? `Group ${groupId} is not a consumer group.` : missing;
   return refuse(ErrorCode.GROUP_ID_NOT_FOUND, errorMessage);
 }
 

@@ -11,7 +11,7 @@ export function patternsToMatch(
   { groupId, memberId, subscribedTopicRegex }: ConsumerGroupHeartbeatRequest,
   { topicsVersion, nowMs }: { readonly topicsVersion: number; readonly nowMs: number },
 ): string[] {
-  const group = shard.consumerGroups.get(groupId);
+  const group = shard.groupOf(groupId, "consumer");
   const patterns = new Set<string>();
   const own = subscribedTopicRegex ?? group?.members.get(memberId)?.pattern ?? "";
   if (own !== "" && group?.patterns.has(own) !== true) patterns.add(own);

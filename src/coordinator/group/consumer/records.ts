@@ -51,10 +51,6 @@ export function patternRecord(
   };
 }
 
-export function patternTombstone(groupId: string, pattern: string): ConsumerGroupRecord {
-  return { type: "pattern", key: { groupId, regularExpression: pattern }, value: null };
-}
-
 /** The record of a member's identity and subscription. */
 export function memberRecord(groupId: string, member: ConsumerMember): ConsumerGroupRecord {
   const { memberId, instanceId, rackId, clientId, clientHost, rebalanceTimeoutMs } = member;
@@ -95,24 +91,6 @@ function storedPartitions(owned: Owned) {
     partitions: [...partitions.keys()],
     assignmentEpochs: [...partitions.values()],
   }));
-}
-
-export function memberTombstones(groupId: string, memberId: string): ConsumerGroupRecord[] {
-  const key = { groupId, memberId };
-  return [
-    { type: "current", key, value: null },
-    { type: "target", key, value: null },
-    { type: "member", key, value: null },
-  ];
-}
-
-export function groupTombstones({ groupId, members, patterns, hasPartitionMetadata }: ConsumerGroup) {
-  const records: ConsumerGroupRecord[] = [...members.keys()].flatMap((id) => memberTombstones(groupId, id));
-  for (const pattern of patterns.keys()) records.push(patternTombstone(groupId, pattern));
-  if (hasPartitionMetadata) records.push({ type: "partitionMetadata", key: { groupId }, value: null });
-  records.push({ type: "targets", key: { groupId }, value: null });
-  records.push({ type: "consumerGroup", key: { groupId }, value: null });
-  return records;
 }
 
 /** Applies a committed record to its group. */

@@ -8,7 +8,8 @@ import type { GroupRecord } from "../types.ts";
 import { downgrade } from "./changeover.ts";
 import { type ConsumerGroup, type ConsumerMember, MemberState } from "./consumer_group.ts";
 import { Draft } from "./draft.ts";
-import { groupRecord, memberTombstones, targetsRecord } from "./records.ts";
+import { groupRecord, targetsRecord } from "./records.ts";
+import { memberTombstones } from "./tombstones.ts";
 
 /** The retry interval for a deadline that passes while records of its group are being written. */
 export const RETRY_MS = 50;
@@ -47,7 +48,7 @@ export function onMemberDeadline(shard: GroupShardState, deadline: Deadline<Grou
   const { what: { group, memberId } } = deadline;
   assert(group?.type === "consumer", "the time of a member of a consumer group is up");
   const { groupId, members, overdue } = group;
-  if (shard.consumerGroups.get(groupId) !== group || !members.has(memberId)) return;
+  if (shard.groups.get(groupId) !== group || !members.has(memberId)) return;
   overdue.add(memberId);
   // It is disarmed with the member, unless the log refuses that.
   shard.armIn(deadline, RETRY_MS);

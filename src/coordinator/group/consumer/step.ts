@@ -8,7 +8,8 @@ import { type ConsumerMember, MemberState } from "./consumer_group.ts";
 import { Draft, preferredAssignor } from "./draft.ts";
 import type { Admitted } from "./membership.ts";
 import { type NamedPartitions, reconcile } from "./reconcile.ts";
-import { currentRecord, memberRecord, memberTombstones, targetRecord } from "./records.ts";
+import { currentRecord, memberRecord, targetRecord } from "./records.ts";
+import { memberTombstones } from "./tombstones.ts";
 
 /** The heartbeat of a member, and the known topics. */
 export interface MemberUpdate {

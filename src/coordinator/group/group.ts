@@ -1,0 +1,54 @@
+/**
+ * The interface of a group of any type. Requests that every type answers (ListGroups, DeleteGroups, the requests about
+ * offsets) and retention use only this. The requests of a type's own members look their group up by type, with
+ * `GroupShardState.groupOf`.
+ */
+
+import type { OffsetCommitValue } from "../../protocol/records/offsets.ts";
+import type { ClassicGroup } from "./classic_group.ts";
+import type { ConsumerGroup } from "./consumer/consumer_group.ts";
+import type { KeptGroup } from "./kept_groups.ts";
+import type { GroupRecord, GroupState, OffsetFetchGroup, RequestOf } from "./types.ts";
+
+/** The class of each type of group, by the name that ListGroups shows. */
+export interface GroupTypes {
+  classic: ClassicGroup;
+  consumer: ConsumerGroup;
+  share: KeptGroup;
+  streams: KeptGroup;
+}
+
+export type Commit = RequestOf<"offsetCommit" | "txnOffsetCommit">;
+
+/** The time from which the retention of an offset is counted, on the wall clock. */
+export type RetentionStart = (value: OffsetCommitValue) => number;
+
+export const sinceCommit: RetentionStart = (value) => value.commitTimestamp;
+
+/** The checks return an error code, or NONE. */
+export interface Group {
+  readonly type: keyof GroupTypes;
+  readonly groupId: string;
+  readonly state: GroupState;
+  /** Null for a group that only stores offsets. */
+  readonly protocolType: string | null;
+  /** The generation of a classic group. */
+  readonly epoch: number;
+  readonly members: { readonly size: number };
+  checkCommit(commit: Commit): number;
+  checkOffsetFetch(request: OffsetFetchGroup): number;
+  checkOffsetDelete(): number;
+  /** Returns a test for topics: whether a member subscribes to it now. */
+  subscription(): (topic: string) => boolean;
+  /** Null while the offsets and the group do not expire. */
+  retentionStart(): RetentionStart | null;
+  /** The records that delete the group, without those of its offsets. */
+  tombstones(): GroupRecord[];
+}
+
+export function isOfType<Type extends keyof GroupTypes>(
+  group: Group | undefined,
+  type: Type,
+): group is GroupTypes[Type] {
+  return group?.type === type;
+}
