@@ -10,6 +10,7 @@ import type { Logger } from "../core/logger.ts";
 import { SUPPORTED_KRAFT_VERSIONS, type Voter } from "../raft/types.ts";
 import { keyOf, majorityOf, sameReplica } from "../raft/voters.ts";
 import { BatchBuilder } from "../records/batch_builder.ts";
+import { COMMIT_MARK } from "../quorum/commit_mark.ts";
 import { encodeControlRecord } from "../quorum/control_records.ts";
 import { type MetaProperties, readMetaProperties } from "../quorum/meta_properties.ts";
 import { METADATA_LOG } from "../quorum/metadata_log.ts";
@@ -71,6 +72,8 @@ export async function voteAlone(machine: Machine, directory: string, logger: Log
   const { own, meta, endEpoch } = await readRemains(machine, directory, logger);
   const voter = { ...own, directoryId: meta.directoryId };
   await withMetadataLog(machine, { directory, logger }, async (log) => {
+    // Committed records that this log lacks are given up.
+    machine.disk.remove(`${directory}/${COMMIT_MARK}`);
     const stateFile = new QuorumStateFile(machine.disk, log.directory);
     const epoch = Math.max(stateFile.read().leaderEpoch, endEpoch) + 1 as LeaderEpoch;
     await stateFile.write({ leaderId: NO_NODE, leaderEpoch: epoch, votedKey: null });

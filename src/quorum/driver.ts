@@ -61,8 +61,8 @@ export interface DriverListener {
   onLeader(leaderId: NodeId, leaderEpoch: LeaderEpoch): void;
   /** This node may act as the active controller once it has applied everything that is committed now. */
   onLeaderReady(leaderEpoch: LeaderEpoch): void;
-  /** The log was truncated to `endOffset`. */
-  onTruncated(endOffset: Offset): void;
+  /** The log is about to be truncated to `endOffset`. An exception keeps the log as it is, and stops the replica. */
+  onTruncating(endOffset: Offset): void;
   /** A snapshot from the leader replaces the state. Throws `DecodeError` to refuse it. */
   onSnapshot(id: OffsetAndEpoch, content: SnapshotContent): void;
   /** The disk failed: this node can no longer take part. */
@@ -258,7 +258,7 @@ export class Driver {
       case "persist":
         return stateFile.write(effect.state);
       case "truncate":
-        listener.onTruncated(effect.endOffset);
+        listener.onTruncating(effect.endOffset);
         this.#flushed = Math.min(this.#flushed, effect.endOffset);
         return this.#log.truncateTo(effect.endOffset);
       case "appendControl":

@@ -41,8 +41,11 @@ export class MetadataLog {
   readonly #log: PartitionLog;
   /** Complete snapshots, oldest first. */
   readonly snapshots: OffsetAndEpoch[];
+  /** Whether its directory was missing. */
+  readonly isNew: boolean;
 
-  private constructor(log: PartitionLog, snapshots: OffsetAndEpoch[]) {
+  private constructor(log: PartitionLog, snapshots: OffsetAndEpoch[], isNew: boolean) {
+    this.isNew = isNew;
     this.#log = log;
     this.directory = log.directory;
     this.snapshots = snapshots;
@@ -55,7 +58,8 @@ export class MetadataLog {
   ): Promise<MetadataLog> {
     const { disk } = machine;
     const directory = `${options.dataDirectory}/${METADATA_LOG}`;
-    const snapshots = disk.exists(directory) ? listSnapshots(disk, directory) : [];
+    const isNew = !disk.exists(directory);
+    const snapshots = isNew ? [] : listSnapshots(disk, directory);
     const newest = snapshots.at(-1);
     const log = await openLog({
       ...machine,
@@ -80,7 +84,7 @@ export class MetadataLog {
     // On a node without partitions nothing else syncs the name of this directory.
     await disk.syncDirectory(options.dataDirectory);
     if (log.topicId === null) await log.saveTopicId(METADATA_TOPIC_ID);
-    const opened = new MetadataLog(log, snapshots);
+    const opened = new MetadataLog(log, snapshots, isNew);
     if (newest !== undefined && !await opened.#leadsTo(newest)) await opened.restartAt(newest);
     // A crashed process may have left bytes that are only in the operating system's cache.
     for (const segment of log.segments.list) await segment.withFile((file) => file.sync());

@@ -16,6 +16,7 @@ import type { RaftRequest, UpgradeKRaftVersionRequest } from "../raft/messages.t
 import type { Endpoint, OffsetAndEpoch, QuorumDescription, Role, Voter } from "../raft/types.ts";
 import { type AppendRefusal, Appends, type MakeRecords } from "./appends.ts";
 import { CommitLog, type CommittedBatch } from "./commit_log.ts";
+import { checkCommitted, checkTruncation, CommitMark } from "./commit_mark.ts";
 import { type CompletedReply, Driver, type DriverListener, type DriverOptions } from "./driver.ts";
 import { MetadataLog } from "./metadata_log.ts";
 import type { QuorumOptions } from "./options.ts";
@@ -62,6 +63,7 @@ export class MetadataQuorum {
   readonly #peers: PeerRequests;
   readonly #driver: Driver;
   readonly #commits: CommitLog;
+  readonly #mark: CommitMark;
   readonly #loader: ImageLoader;
   readonly #snapshotter: Snapshotter;
   readonly #imageListeners = new Set<ImageListener>();
@@ -81,6 +83,7 @@ export class MetadataQuorum {
     this.#options = options;
     this.#log = parts.log;
     this.#peers = parts.peers;
+    this.#mark = parts.mark;
     this.#loader = new ImageLoader(parts.image);
     this.#applied = parts.image;
     this.#highWatermark = (parts.image.offset + 1) as Offset;
@@ -105,11 +108,14 @@ export class MetadataQuorum {
 
   /**
    * Opens the metadata log and the newest snapshot. Until {@link start} it sends nothing, and nothing after the
-   * snapshot counts as committed. Throws `DiskError`, and `DecodeError` when the log is damaged.
+   * snapshot counts as committed. Throws `DiskError`, `DecodeError` when the log is damaged, and `UsageError` when it has
+   * lost committed records and no other controller exists.
    */
   static async open(options: QuorumOptions): Promise<MetadataQuorum> {
     const { platform, logger, config, directory, meta } = options;
     const log = await MetadataLog.open(platform, { dataDirectory: directory, config, logger });
+    const mark = new CommitMark({ ...platform, directory, log, logger });
+    checkCommitted(log, mark, options);
     const { snapshot, image } = loadNewestImage(meta.clusterId, log);
     const stateFile = new QuorumStateFile(platform.disk, log.directory);
     const download = new SnapshotDownload(platform.disk, log.directory);
@@ -118,6 +124,7 @@ export class MetadataQuorum {
     const quorum: MetadataQuorum = new MetadataQuorum(options, {
       log,
       peers,
+      mark,
       image,
       snapshot,
       driver: {
@@ -128,7 +135,7 @@ export class MetadataQuorum {
         download,
         raftConfig: raftConfigOf(options, () => quorum.image),
         saved: stateFile.read(),
-        summary: await log.summarize(snapshot),
+        summary: { ...await log.summarize(snapshot), committed: mark.found },
         ask: (effect) => peers.ask(effect),
       },
     });
@@ -144,6 +151,7 @@ export class MetadataQuorum {
     await this.#driver.shutdown(timeoutMs);
     this.#setLeadership({ ...this.#leadership, isActive: false });
     this.#commits.close();
+    await this.#mark.save();
     await this.#log.close();
   }
 
@@ -151,6 +159,7 @@ export class MetadataQuorum {
   abandon(): void {
     this.#driver.close();
     this.#commits.close();
+    this.#mark.cancel();
     this.#log.abandon();
   }
 
@@ -290,7 +299,10 @@ export class MetadataQuorum {
         this.#readyAt = { leaderEpoch, offset: this.#highWatermark };
         this.#activateIfReady();
       },
-      onTruncated: (endOffset) => this.#commits.truncated(endOffset),
+      onTruncating: (endOffset) => {
+        checkTruncation(endOffset, this.#mark);
+        this.#commits.truncated(endOffset);
+      },
       onSnapshot: (id, content) => this.#onSnapshot(id, content),
       onFailure: (error) => this.#fail(error),
     };
@@ -316,6 +328,8 @@ export class MetadataQuorum {
       }
       first.resolve({ ok: true, lastOffset: first.lastOffset });
     }
+    const offset = (batch.lastOffset + 1) as Offset;
+    this.#mark.advance({ offset, epoch: batch.epoch, voters: this.voters.length });
     this.#activateIfReady();
     if (!this.#snapshotter.isDue || this.#loader.isInTransaction) return;
     this.#snapshotter.write(this.#loader.image, (id, start) => this.#driver.snapshotCreated(id, start));
@@ -367,6 +381,7 @@ export class MetadataQuorum {
 interface QuorumParts {
   readonly log: MetadataLog;
   readonly peers: PeerRequests;
+  readonly mark: CommitMark;
   readonly image: MetadataImage;
   readonly snapshot: SnapshotContent | null;
   readonly driver: Omit<DriverOptions, "listener">;

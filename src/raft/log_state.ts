@@ -23,6 +23,7 @@ export class LogState {
   #startEpoch: LeaderEpoch;
   /** Ascending in both. */
   #epochStarts: EpochStart[];
+  readonly #committed: OffsetAndEpoch | null;
 
   constructor(summary: LogSummary) {
     this.logStartOffset = summary.logStartOffset;
@@ -31,6 +32,12 @@ export class LogState {
     this.latestSnapshot = summary.latestSnapshot;
     this.#startEpoch = summary.logStartEpoch;
     this.#epochStarts = [...summary.epochStarts];
+    this.#committed = summary.committed ?? null;
+  }
+
+  /** The end of the committed records that this log has lost and not yet fetched again; null when it has them all. */
+  get lostEnd(): OffsetAndEpoch | null {
+    return this.#committed !== null && this.#committed.offset > this.logEndOffset ? this.#committed : null;
   }
 
   /** The epoch of the last record, 0 when there has never been one. */
@@ -153,10 +160,10 @@ export class LogState {
 
   /**
    * Raft section 5.4.1: a log is at least as up to date as this one if its last epoch is later, or the same and it is
-   * not shorter.
+   * not shorter. Committed records that this log has lost still count, so the candidate must have them.
    */
   isUpToDate(candidate: OffsetAndEpoch): boolean {
-    if (candidate.epoch !== this.lastEpoch) return candidate.epoch > this.lastEpoch;
-    return candidate.offset >= this.logEndOffset;
+    const { epoch, offset } = this.lostEnd ?? this.end;
+    return candidate.epoch === epoch ? candidate.offset >= offset : candidate.epoch > epoch;
   }
 }

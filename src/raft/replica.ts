@@ -88,9 +88,12 @@ export class Replica {
     return this.config.canBeVoter && this.voters.includes(this.localKey);
   }
 
-  /** Whether this replica can be a candidate. It still can for a while after its removal as a voter. */
+  /**
+   * Whether this replica can be a candidate. It still can for a while after its removal as a voter. It cannot while
+   * its log lacks committed records.
+   */
   get canStand(): boolean {
-    return this.config.canBeVoter && this.voters.mayNeed(this.localKey);
+    return this.config.canBeVoter && this.log.lostEnd === null && this.voters.mayNeed(this.localKey);
   }
 
   get isOnlyVoter(): boolean {

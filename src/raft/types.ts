@@ -82,6 +82,8 @@ export interface LogSummary {
   /** Voter sets of the newest snapshot (offset -1) and of the log, ascending by offset. */
   readonly voterSets: readonly VotersAt[];
   readonly kraftVersions: readonly KRaftVersionAt[];
+  /** The end of the records that an earlier process saw committed. It is beyond the end of a damaged log. */
+  readonly committed?: OffsetAndEpoch | null;
 }
 
 /** The kraft.versions that this implementation supports: from 1 on the voters can change (KIP-853). */

@@ -39,6 +39,8 @@ export class Cluster {
   readonly #running = new Map<number, Running>();
   /** Nodes that hear and reach nobody. */
   readonly cutOff = new Set<number>();
+  /** Called when a node cannot use its metadata log any more. */
+  onFailure: (error: unknown) => void = (error) => assert.fail(error as Error);
 
   constructor(settings: NonNullable<Parameters<typeof BrokerConfig.of>[0]> = {}) {
     this.#settings = settings;
@@ -88,7 +90,7 @@ export class Cluster {
       canBeVoter: isController,
       endpoints: isController ? [{ name: "CONTROLLER", host: "host", port: 9000 + id }] : [],
       transport: this.#transport(id),
-      onFailure: (error) => assert.fail(error as Error),
+      onFailure: (error) => this.onFailure(error),
     };
     if (isController) {
       const controller = await Controller.open(options);

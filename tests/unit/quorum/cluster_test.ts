@@ -152,3 +152,52 @@ Deno.test("a node that has lost its disk loads a snapshot and catches up (KIP-63
   }
   await cluster.stop();
 });
+
+/** Three controllers that have lost their power some time after the topic "t" was created. */
+async function crashedWithTopic(): Promise<Cluster> {
+  const cluster = await Cluster.start();
+  await addBroker(cluster);
+  assert.equal(await createTopic(cluster, "t"), 0);
+  await cluster.pass(2000);
+  for (const id of [1, 2, 3]) cluster.crash(id);
+  return cluster;
+}
+
+const FIRST_SEGMENT = "/data/__cluster_metadata-0/00000000000000000000.log";
+
+Deno.test("controllers that have lost committed records elect only one that has them", async () => {
+  const cluster = await crashedWithTopic();
+  for (const id of [1, 2]) {
+    const file = cluster.disk(id).open(FIRST_SEGMENT);
+    file.truncate(Math.floor(file.size / 2));
+    file.close();
+    await cluster.startNode(id);
+  }
+  await cluster.pass(5000);
+  assert.equal(cluster.active, null);
+  await cluster.startNode(3);
+  await cluster.until(() => [1, 2, 3].every((id) => hasTopic(cluster, id, "t")));
+  await cluster.stop();
+});
+
+Deno.test("a controller keeps its log when the two others have begun again with empty disks", async () => {
+  const cluster = await crashedWithTopic();
+  const before = cluster.disk(3).readFile(FIRST_SEGMENT);
+  for (const id of [1, 2]) {
+    cluster.wipe(id);
+    await cluster.startNode(id);
+  }
+  await cluster.until(() => cluster.active !== null);
+  // Raft tells two logs apart only by their epochs.
+  const first = cluster.active!;
+  cluster.crash(first);
+  await cluster.startNode(first);
+  await cluster.until(() => cluster.active !== null);
+  const failures: string[] = [];
+  cluster.onFailure = (error) => failures.push(String(error));
+  await cluster.startNode(3);
+  await cluster.until(() => failures.length > 0);
+  assert.match(failures[0]!, /lacks the committed metadata offsets \d+ to \d+.*cluster recover/);
+  assert.deepEqual(cluster.disk(3).readFile(FIRST_SEGMENT), before);
+  await cluster.stop();
+});
