@@ -59,6 +59,8 @@ export class LogDirectory {
   readonly vanished = new Map<string, SavedOffsets>();
   /** Whether the file of high watermarks names records that a power cut has taken. */
   isHighWatermarkAhead = false;
+  /** The checkpoint files that were missing or corrupt at the start. */
+  readonly unread = new Set<CheckpointKind>();
   readonly #disk: Disk;
   readonly #loop: Loop;
   /** The last content of each checkpoint, so that unchanged ones are not written again. */
@@ -99,8 +101,10 @@ export class LogDirectory {
     try {
       const offsets = readOffsetCheckpoint(this.#disk, path);
       for (const name of offsets.keys()) this.#named.add(name);
+      if (!this.#disk.exists(path)) this.unread.add(kind);
       return offsets;
     } catch (error) {
+      this.unread.add(kind);
       report({ kind: "rebuilt", log: this.path, message: `ignored ${path}: ${messageOf(error)}` });
       return new Map();
     }

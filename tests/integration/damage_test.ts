@@ -103,6 +103,44 @@ Deno.test("damage: without a copy the offsets are named everywhere until an oper
   assert.equal(again.code, 0, again.stdout);
 });
 
+Deno.test("damage: the only controller does not start without committed metadata until that is accepted", async () => {
+  await using broker = await startBroker();
+  await fill(broker, ["first", "second"]);
+  await broker.stop();
+  const [path] = segmentsIn(`${broker.dataDir}/__cluster_metadata-0`);
+  const whole = Deno.readFileSync(path!);
+  flipBit(path!, -2);
+  const mark = `${broker.dataDir}/.sluice_committed`;
+  const refusal = new RegExp(`has lost the committed offsets \\d+ to \\d+, .*delete ${mark}`);
+  // The second start finds the log cut, without the corrupt batch.
+  for (const _ of [1, 2]) await assert.rejects(broker.start(), refusal);
+  Deno.writeFileSync(path!, whole);
+  await broker.start();
+  assert.deepEqual(await consumed(bootstrapOf(broker.address), "second"), numbers(0, COUNT));
+  await broker.stop();
+  flipBit(path!, -2);
+  Deno.removeSync(mark);
+  await broker.start();
+  assert.deepEqual(await consumed(bootstrapOf(broker.address), "first"), numbers(0, COUNT));
+});
+
+Deno.test("damage: a wrong start offset deletes nothing, and a missing one is reported", async () => {
+  await using broker = await startBroker();
+  await fill(broker, ["whole", "trimmed"]);
+  await sluice(bootstrapOf(broker.address), "topic trim trimmed --before 40");
+  await broker.stop();
+  const path = `${broker.dataDir}/log-start-offset-checkpoint`;
+  Deno.writeTextFileSync(path, "0\n2\nwhole 0 70\ntrimmed 0 90\n");
+  await broker.start();
+  assert.deepEqual(await consumed(bootstrapOf(broker.address), "whole"), numbers(0, COUNT));
+  assert.deepEqual(await consumed(bootstrapOf(broker.address), "trimmed"), numbers(40, COUNT));
+  assert.match(broker.stderr, /ignored the start offset 70 .*whole-0 begins at 0/);
+  await broker.stop();
+  Deno.removeSync(path);
+  await broker.start();
+  assert.match(broker.stderr, /offsets before 40 in \S+trimmed-0 can be read again/);
+});
+
 Deno.test("damage: the scrubber finds a flipped bit that nobody reads", async () => {
   await using broker = await startBroker({ http: "127.0.0.1:0", configs: { "log.scrub.interval.ms": 500 } });
   await fill(broker, ["t"]);

@@ -100,6 +100,7 @@ export class LogOpener {
     return loadLog({ ...this.#context, disk, latency: directory.latency }, {
       ...options,
       ...saved,
+      isStartUnknown: directory.unread.has("logStartOffsets"),
       cleanShutdown: lastEnd === "closed",
       isAllWritten: lastEnd === "killed",
       isRepairable: true,

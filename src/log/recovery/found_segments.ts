@@ -7,17 +7,27 @@ import { checkInventory, type FoundFiles, type InventoryFindings } from "../dama
 import {
   CLEANED_SUFFIX,
   DELETED_SUFFIX,
+  LEADER_EPOCH_CHECKPOINT,
+  LOG_START_OFFSET_CHECKPOINT,
   LOG_SUFFIX,
   OFFSET_INDEX_SUFFIX,
   offsetName,
   offsetOfName,
   TXN_INDEX_SUFFIX,
 } from "../file_names.ts";
+import type { EpochEntry } from "../leader_epoch_cache.ts";
 import type { LogContext } from "../log_context.ts";
 import { createSegment } from "../log_segments.ts";
 import { baseName, join } from "../paths.ts";
 import { UNREAD } from "../roll_policy.ts";
 import { Segment } from "../segment.ts";
+
+/** The facts of the checkpoint files about the start of a log. */
+interface SavedStart {
+  readonly logStartOffset: number;
+  readonly cleanShutdown: boolean;
+  readonly isStartUnknown?: boolean;
+}
 
 /** The files of a log. */
 export class FoundSegments {
@@ -63,6 +73,31 @@ export class FoundSegments {
       this.#reportRebuilt(`ignored ${name} in ${this.#directory}: ${messageOf(error)}`);
       return null;
     }
+  }
+
+  /**
+   * The log start offset. Its checkpoint has no checksum, but a clean stop also leaves it in the first leader epoch.
+   * Where the two differ, the lower one counts, so that no record is deleted by a wrong number.
+   */
+  confirmedStart([first]: readonly EpochEntry[], saved: SavedStart): number {
+    const { logStartOffset } = saved;
+    if (!saved.cleanShutdown || first === undefined) return logStartOffset;
+    const baseOffset = this.list[0]?.baseOffset ?? Infinity;
+    const from = Math.max(first.startOffset, baseOffset);
+    if (from < logStartOffset) {
+      this.#reportRebuilt(
+        `ignored the start offset ${logStartOffset} in ${LOG_START_OFFSET_CHECKPOINT}: ` +
+          `${LEADER_EPOCH_CHECKPOINT} in ${this.#directory} begins at ${first.startOffset}`,
+      );
+      return from;
+    }
+    if (saved.isStartUnknown === true && baseOffset < from) {
+      this.#reportRebuilt(
+        `${LOG_START_OFFSET_CHECKPOINT} is missing or corrupt, so the offsets before ${from} in ${this.#directory} ` +
+          'can be read again: if they were trimmed, repeat "sluice topic trim"',
+      );
+    }
+    return logStartOffset;
   }
 
   /** Compares the files with the inventory, and adds an empty segment for each missing one. Throws DiskError. */

@@ -40,6 +40,8 @@ export interface OpenLogOptions {
   readonly recoveryPoint: number;
   /** From `log-start-offset-checkpoint`; 0 when it says nothing. */
   readonly logStartOffset: number;
+  /** True when that file is missing or corrupt. */
+  readonly isStartUnknown?: boolean;
   /** From `replication-offset-checkpoint`; 0 when it says nothing. */
   readonly highWatermark: number;
   /** From `cleaner-offset-checkpoint`; 0 when it says nothing. */
@@ -74,11 +76,12 @@ export function* loadLog(context: LogContext, options: OpenLogOptions): Steps<Pa
 }
 
 /** Opens a log, and marks what it lacks by its inventory and its checkpoints. */
-function* openFound(context: LogContext, found: FoundSegments, options: OpenLogOptions): Steps<PartitionLog> {
-  const { directory, isRepairable = false, recoveryPoint } = options;
-  const isAllWritten = options.cleanShutdown || options.isAllWritten === true;
+function* openFound(context: LogContext, found: FoundSegments, saved: OpenLogOptions): Steps<PartitionLog> {
+  const { directory, isRepairable = false, recoveryPoint } = saved;
+  const isAllWritten = saved.cleanShutdown || saved.isAllWritten === true;
   const epochs = found.readSmallFile(LEADER_EPOCH_CHECKPOINT, LeaderEpochCache.decode);
   const savedEpochs = epochs?.entries.slice() ?? [];
+  const options = { ...saved, logStartOffset: found.confirmedStart(savedEpochs, saved) };
   const hasInventory = isRepairable && found.names.includes(INVENTORY);
   const holdings = hasInventory ? found.readSmallFile(INVENTORY, decodeHoldings) : null;
   if (hasInventory && holdings === null) context.disk.remove(join(directory, INVENTORY));
