@@ -16,14 +16,16 @@ import {
 const PIECE_BYTES = 1024 * 1024;
 /** How much is written between two syncs: others wait for one. */
 const SYNC_BYTES = 32 * PIECE_BYTES;
-/** Ends the name of a file that is being written. */
-const UNFINISHED = ".unfinished";
 
 export class FolderStore implements ObjectStore {
   readonly #mount: Mount;
   readonly #folder: string;
+  /** Ends the name of a file that is being written. */
+  readonly #unfinished: string;
 
-  constructor(disk: Disk, folder: string) {
+  /** Processes that may write the same key at the same time need different values of `writerId`. */
+  constructor(disk: Disk, folder: string, { writerId = "" }: { readonly writerId?: string } = {}) {
+    this.#unfinished = `.unfinished${writerId}`;
     this.#mount = mountOf(disk);
     this.#folder = folder;
   }
@@ -33,7 +35,7 @@ export class FolderStore implements ObjectStore {
       const path = this.#pathOf(key);
       const parent = parentOf(path);
       await this.#makeDirectory(parent);
-      const unfinished = path + UNFINISHED;
+      const unfinished = path + this.#unfinished;
       try {
         const file = await this.#mount.create(unfinished);
         try {

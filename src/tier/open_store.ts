@@ -1,6 +1,7 @@
 /** From configs to a store. */
 
 import { UsageError } from "../core/errors.ts";
+import { toHex } from "../core/hex.ts";
 import type { Logger } from "../core/logger.ts";
 import { pathOfFileUrl } from "../core/file_url.ts";
 import { textOfFile } from "../core/text_file.ts";
@@ -59,7 +60,8 @@ async function openPlainStore(
 ): Promise<ObjectStore> {
   const { protocol } = new URL(settings.url);
   if (protocol === "file:") {
-    return new FolderStore(platform.disk, pathOfFileUrl(settings.url).replace(/\/+$/, ""));
+    const folder = pathOfFileUrl(settings.url).replace(/\/+$/, "");
+    return new FolderStore(platform.disk, folder, { writerId: `-${toHex(platform.random.bytes(4))}` });
   }
   const { caFile } = settings;
   const authorities = caFile === null ? null : readPem("remote.storage.ca.file", caFile, platform.disk);

@@ -16,6 +16,7 @@ import { newestMs } from "../log/retention/retention.ts";
 import type { Segment } from "../log/segment.ts";
 import { TxnIndex } from "../log/txn_index.ts";
 import type { DiskFile } from "../platform/disk.ts";
+import { crc32c } from "../records/crc32c.ts";
 import { INDEXES, LOG, MANIFEST, segmentKey, type TieredPartition } from "./object_keys.ts";
 import { contentOf, type ObjectStore, StoreError } from "./object_store.ts";
 import { encodeManifest, INDEX_PARTS, type IndexRanges, type TieredSegment } from "./segment_manifest.ts";
@@ -151,7 +152,8 @@ export function joinIndexes(parts: { readonly [Part in keyof IndexRanges]: Uint8
   let position = 0;
   for (const part of INDEX_PARTS) {
     const byteLength = parts[part].length;
-    if (part !== "transaction" || byteLength > 0) ranges[part] = { position, byteLength };
+    const crc = crc32c(parts[part]) >>> 0;
+    if (part !== "transaction" || byteLength > 0) ranges[part] = { position, byteLength, crc };
     position += byteLength;
   }
   const ordered = INDEX_PARTS.map((part) => parts[part]);

@@ -16,7 +16,12 @@ import type { ObjectRange } from "./object_store.ts";
 /** The parts of the object of indexes, in their order; a segment without aborted transactions has no such index. */
 export const INDEX_PARTS = ["offset", "timestamp", "producerSnapshot", "leaderEpoch", "transaction"] as const;
 export type IndexPart = (typeof INDEX_PARTS)[number];
-export type IndexRanges = { readonly [Part in IndexPart]: ObjectRange | null };
+export type IndexRanges = { readonly [Part in IndexPart]: IndexRange | null };
+
+export interface IndexRange extends ObjectRange {
+  /** The CRC-32C of the index. Kafka and older releases do not write it. */
+  readonly crc?: number;
+}
 
 /** What a leader keeps in memory of a stored segment. */
 export interface SegmentEntry {
@@ -70,6 +75,8 @@ export function encodeManifest(partition: TieredPartition, segment: TieredSegmen
       brokerId: segment.brokerId,
       eventTimestampMs: segment.copiedMs,
       segmentLeaderEpochs: Object.fromEntries(segment.epochs.map((one) => [one.epoch, one.startOffset])),
+      // The plugin refuses unknown fields everywhere but in this object, which it never reads.
+      indexChecksums: Object.fromEntries(INDEX_PARTS.map((part) => [part, indexes[part]?.crc])),
     },
   }));
 }
@@ -96,7 +103,11 @@ export function decodeManifest(bytes: Uint8Array, key?: string): TieredSegment {
     throw new DecodeError("read manifest: wanted a segment that is neither compressed nor encrypted");
   }
   const metadata = manifest.fields("remoteLogSegmentMetadata");
-  const indexes = manifest.fields("segmentIndexes");
+  const ranges = manifest.fields("segmentIndexes");
+  const checksums = new ManifestFields(metadata.value("indexChecksums") ?? {}, "indexChecksums");
+  const indexes = Object.fromEntries(
+    INDEX_PARTS.map((part) => [part, rangeIn(ranges, part, checksums)]),
+  ) as IndexRanges;
   const epochs = Object.entries(metadata.fields("segmentLeaderEpochs").all)
     .map(([epoch, startOffset]) => ({ epoch: wholeNumber(epoch), startOffset: wholeNumber(startOffset) }))
     .sort((a, b) => a.epoch - b.epoch);
@@ -120,8 +131,8 @@ export function decodeManifest(bytes: Uint8Array, key?: string): TieredSegment {
     brokerId: metadata.number("brokerId") as NodeId,
     copiedMs: metadata.number("eventTimestampMs"),
     epochs,
-    indexes: Object.fromEntries(INDEX_PARTS.map((part) => [part, rangeIn(indexes, part)])) as IndexRanges,
-    hasAborted: rangeIn(indexes, "transaction") !== null,
+    indexes,
+    hasAborted: indexes.transaction !== null,
     isEncoded: manifest.value("isEncoded") === true,
   };
 }
@@ -132,10 +143,11 @@ function checkPlace(key: string, partition: ManifestFields, baseOffset: number):
   if (!key.includes(place)) throw new DecodeError(`read manifest: it is that of another segment, ${place}`);
 }
 
-function rangeIn(indexes: ManifestFields, part: IndexPart): ObjectRange | null {
+function rangeIn(indexes: ManifestFields, part: IndexPart, checksums: ManifestFields): IndexRange | null {
   if (part === "transaction" && (indexes.value(part) ?? null) === null) return null;
   const range = indexes.fields(part);
   const byteLength = range.number("size");
   if (byteLength > MAX_INDEX_BYTES) throw new DecodeError(`read manifest: an index of ${byteLength} bytes`);
-  return { position: range.number("position"), byteLength };
+  const checksum = checksums.value(part) === undefined ? {} : { crc: checksums.number(part) };
+  return { position: range.number("position"), byteLength, ...checksum };
 }

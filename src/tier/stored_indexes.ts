@@ -5,6 +5,7 @@ import type { Long } from "../core/long.ts";
 import { OffsetIndex } from "../log/offset_index.ts";
 import { TimeIndex } from "../log/time_index.ts";
 import { TxnIndex } from "../log/txn_index.ts";
+import { crc32c } from "../records/crc32c.ts";
 import { INDEXES, MANIFEST, segmentKey, type TieredPartition } from "./object_keys.ts";
 import { DamagedObjectError, type ObjectStore, StoreError } from "./object_store.ts";
 import type { SegmentPart } from "./partition_objects.ts";
@@ -102,15 +103,18 @@ export class StoredIndexes {
     const { store } = this.#parts;
     const range = (await this.rangesOf(segment))[part];
     if (range === null || range.byteLength === 0) return decode(new Uint8Array(0))!;
+    const { position, byteLength, crc } = range;
+    const verified = (bytes: Uint8Array) =>
+      crc === undefined || crc === crc32c(bytes) >>> 0 ? decode(bytes) : null;
     return await this.watched(segment, INDEXES, async (key) => {
-      const first = await store.get(key, range).then(decode, (error) => {
+      const first = await store.get(key, { position, byteLength }).then(verified, (error) => {
         if (!(error instanceof StoreError) || error.isMissing) throw error;
         return null;
       });
       if (first !== null) return first;
       // No cache has the whole object, and its length tells a short object from a failed request.
-      const bytes = (await store.get(key)).subarray(range.position, range.position + range.byteLength);
-      const second = bytes.length === range.byteLength ? decode(bytes) : null;
+      const bytes = (await store.get(key)).subarray(position, position + byteLength);
+      const second = bytes.length === byteLength ? verified(bytes) : null;
       if (second === null) throw new DamagedObjectError(key, `${part} index`);
       return second;
     });

@@ -7,6 +7,7 @@ import { setBaseOffset } from "../../../src/records/batch.ts";
 import { txnMarkerBatch } from "../../../src/records/txn_marker.ts";
 import { INDEXES, LOG, MANIFEST, SUMMARY } from "../../../src/tier/object_keys.ts";
 import type { ObjectStore } from "../../../src/tier/object_store.ts";
+import type { PartitionTier } from "../../../src/tier/partition_tier.ts";
 import { StoreLayer } from "../../../src/tier/store_layer.ts";
 import { TIER_TIMES } from "../../../src/tier/tier_times.ts";
 import { CrashDisk } from "../../harness/crash_disk.ts";
@@ -81,7 +82,8 @@ Deno.test("tier: indexes and manifests that are cut short or overwritten are bui
   }
 });
 
-Deno.test("tier: indexes that are built again hide a transaction that was aborted in a later segment", async () => {
+/** A log with an aborted transaction at offset 0 and a committed one at offset 10, which end in a later segment. */
+async function logWithTransactions() {
   const log = await logOf(0);
   const values = Array.from({ length: 10 }, () => ".".repeat(20));
   for (const producerId of [7, 8]) {
@@ -100,15 +102,31 @@ Deno.test("tier: indexes that are built again hide a transaction that was aborte
     appended(log.append(txnMarkerBatch(ended), { leaderEpoch: 0, origin: "coordinator" }));
   }
   fillLog(log, 2);
-  const { objects, leader, keys } = await storedPartition(log);
+  return log;
+}
+
+async function abortedAt(tier: PartitionTier, offset: number) {
+  const aborted = (await tier.reads.stretchAt(offset)).abortedBetween(offset, offset + 10);
+  return aborted.map((one) => [one.producerId, one.firstOffset]);
+}
+
+Deno.test("tier: indexes that are built again hide a transaction that was aborted in a later segment", async () => {
+  const { objects, leader, keys } = await storedPartition(await logWithTransactions());
   for (const key of [...keys(INDEXES), ...keys(MANIFEST), ...keys(SUMMARY)]) objects.delete(key);
   const tier = leader();
   await work(tier);
-  const abortedAt = async (offset: number) =>
-    (await tier.reads.stretchAt(offset)).abortedBetween(offset, offset + 10).map((
-      one,
-    ) => [one.producerId, one.firstOffset]);
-  assert.deepEqual([await abortedAt(0), await abortedAt(10)], [[[7, 0]], []]);
+  assert.deepEqual([await abortedAt(tier, 0), await abortedAt(tier, 10)], [[[7, 0]], []]);
+});
+
+Deno.test("tier: a flipped bit in the index of aborted transactions is found by its checksum", async () => {
+  const { objects, leader, keys } = await storedPartition(await logWithTransactions());
+  const indexes = objects.get(keys(INDEXES)[0]!)!;
+  // The last entry ends with the producer id and three offsets.
+  indexes[indexes.length - 25]! ^= 16;
+  const tier = leader();
+  await assert.rejects(abortedAt(tier, 0), /transaction index/);
+  await work(tier);
+  assert.deepEqual(await abortedAt(tier, 0), [[7, 0]]);
 });
 
 Deno.test("tier: missing batches are named and not passed over, and count again when they are back", async () => {

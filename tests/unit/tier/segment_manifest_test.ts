@@ -41,8 +41,11 @@ const text = '{"version":"1",' +
 
 Deno.test("tier: a manifest has the form of Aiven's plugin, and is read again as it was", () => {
   const partition = { topic: "topic1", topicId: "lZ6vvmajTWKDBUTV6SQAtQ" as Uuid, index: 42 };
-  assert.equal(new TextDecoder().decode(encodeManifest(partition, segment)), text);
   assert.deepEqual(decodeManifest(encodeUtf8(text)), segment);
+  const own = { ...segment, indexes: { ...segment.indexes, transaction: { ...range(4), crc: 77 } } };
+  const ownText = `${text.slice(0, -2)},"indexChecksums":{"transaction":77}}}`;
+  assert.equal(new TextDecoder().decode(encodeManifest(partition, own)), ownText);
+  assert.deepEqual(decodeManifest(encodeUtf8(ownText)), own);
 });
 
 Deno.test("tier: a segment is known again whose producers send nanoseconds as timestamps", () => {
