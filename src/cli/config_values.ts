@@ -32,3 +32,12 @@ export function parseConfig(text: string, table: Table): readonly [string, strin
   if (!parsed.ok) throw new UsageError(parsed.problem);
   return [name, formatValue(definition.type, parsed.value, { parsedFrom: value }) ?? value];
 }
+
+/** The configs by name. Throws {@link CommandError} for a name that is given twice, as brokers refuse it. */
+export function distinctConfigs(
+  pairs: readonly (readonly [name: string, value: string | null])[],
+): Record<string, string | null> {
+  const twice = pairs.find(([name], index) => pairs.findIndex(([other]) => other === name) < index);
+  if (twice !== undefined) throw new CommandError(`the config ${twice[0]} is given twice`);
+  return Object.fromEntries(pairs);
+}

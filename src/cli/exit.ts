@@ -48,7 +48,10 @@ function described(error: unknown, name: string): { readonly text: string; reado
   if (error instanceof Error && error.name === "UnreachableError") {
     return { text: line, code: ExitCode.UNREACHABLE };
   }
-  if (error instanceof Error && ["BrokerError", "StoreError", "RegistryError"].includes(error.name)) {
+  if (
+    error instanceof Error &&
+    ["BrokerError", "OperationError", "StoreError", "RegistryError"].includes(error.name)
+  ) {
     return { text: line + rightsHint(error), code: ExitCode.FAILED };
   }
   const stack = error instanceof Error ? error.stack ?? "" : "";

@@ -1,22 +1,12 @@
 /** Permissions of a request's sender, beyond those that the routes declare. */
 
+import type { Caller } from "../admin/operation.ts";
 import type { HttpRequestInfo } from "../platform/http.ts";
-import type { Right } from "../security/acl/rights.ts";
 
-export interface Sender {
-  /**
-   * Whether the sender has a permission, by default on the cluster. For lists that leave out what the sender may not
-   * see: nothing is logged.
-   */
-  has(right: Right, name?: string): boolean;
-  /** Throws a `Problem` with status 403 when the sender lacks a permission, by default on the cluster. */
-  demand(right: Right, name?: string): void;
-  /** Adds the request to the audit log, once for each request. */
-  noteChange(): void;
-}
+export { anybody } from "../admin/operation.ts";
 
-/** The sender of requests on a node without permissions. */
-export const anybody: Sender = { has: () => true, demand: () => {}, noteChange: () => {} };
+/** The caller of an HTTP request. `demand` throws a `Problem` with status 403. */
+export type Sender = Caller;
 
 /** The context of a request; without a sender it is {@link anybody}. */
 export interface SentInfo extends HttpRequestInfo {

@@ -229,7 +229,7 @@ cliTest("what cannot be meant is wrong usage", async (topic, group) => {
   assert.deepEqual(results.map(({ code }) => code), wrong.map(() => 2));
   const nothing = await sluice("group", "reset", group, "--to", "start", "--all-topics");
   assert.equal(nothing.code, 1);
-  assert.match(nothing.stderr, /has no committed positions/);
+  assert.match(nothing.stderr, /has no committed offsets/);
   const unknown = await sluice("group", "reset", group, "--to", "shift:1", "--topic", topic);
-  assert.match(unknown.stderr, /shift: the group has no position in/);
+  assert.match(unknown.stderr, /cannot shift .*: the group has no committed offset/);
 });

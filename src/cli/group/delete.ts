@@ -1,14 +1,13 @@
 /** `sluice group delete`. */
 
-import type { Cluster } from "../../client/cluster.ts";
+import { deleteGroup } from "../../admin/groups/change.ts";
 import { BrokerError } from "../../client/errors.ts";
-import { GroupAdmin } from "../../client/group/group_admin.ts";
 import { ErrorCode } from "../../protocol/error_codes.ts";
 import { defineCommand } from "../command.ts";
 import { connectionFlags, withCluster } from "../connect.ts";
 import { complain, tell } from "../context.ts";
 import { message, toggle } from "../options.ts";
-import { groupNames, membersInWords } from "./names.ts";
+import { groupNames } from "./names.ts";
 
 export const deleteCommand = defineCommand({
   options: {
@@ -30,27 +29,16 @@ export const deleteCommand = defineCommand({
     const refusals = await withCluster(options, context, async (cluster) => {
       const found: string[] = [];
       for (const name of new Set(names)) {
-        const refusal = await deleteGroup(cluster, name, ifExists);
-        if (refusal !== null) found.push(refusal);
-        else await tell(context, `deleted group ${name}`);
+        try {
+          await deleteGroup.run(cluster, { group: name });
+          await tell(context, `deleted group ${name}`);
+        } catch (error) {
+          if (!(error instanceof BrokerError)) throw error;
+          if (!ifExists || error.code !== ErrorCode.GROUP_ID_NOT_FOUND) found.push(error.message);
+        }
       }
       return found;
     });
     return await complain(context, ...refusals);
   },
 });
-
-/** Deletes one group; null when that is done, else why not. */
-async function deleteGroup(cluster: Cluster, name: string, ifExists: boolean): Promise<string | null> {
-  const admin = new GroupAdmin(cluster, name);
-  const { errorCode, errorMessage } = await admin.delete();
-  if (errorCode === ErrorCode.NONE) return null;
-  if (errorCode === ErrorCode.GROUP_ID_NOT_FOUND && ifExists) return null;
-  const why = await reason(admin, errorCode) ?? errorMessage;
-  return new BrokerError(`delete group "${name}"`, errorCode, why).message;
-}
-
-async function reason(admin: GroupAdmin, errorCode: number): Promise<string | null> {
-  if (errorCode !== ErrorCode.NON_EMPTY_GROUP) return null;
-  return `it has ${membersInWords((await admin.describe()).members)}`;
-}

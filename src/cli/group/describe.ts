@@ -1,9 +1,10 @@
 /** `sluice group describe`. */
 
 import { message } from "@optique/core/message";
-import type { Cluster } from "../../client/cluster.ts";
-import { DEAD, GroupAdmin, type GroupDescription } from "../../client/group/group_admin.ts";
-import { lagOf, type PartitionLag, totalLag } from "../../client/group/lag.ts";
+import { describeGroup } from "../../admin/groups/describe.ts";
+import type { OutputOf } from "../../admin/operation.ts";
+import { BrokerError } from "../../client/errors.ts";
+import { ErrorCode } from "../../protocol/error_codes.ts";
 import { defineCommand } from "../command.ts";
 import { resultFlags, withCluster } from "../connect.ts";
 import { type CliContext, complain, print } from "../context.ts";
@@ -22,50 +23,30 @@ export const describeCommand = defineCommand({
     ["sluice group describe orders-app | awk '$6 > 1000'", "Partitions that are far behind"],
   ],
   async run(options, context) {
-    const groups = await withCluster(options, context, async (cluster) => {
-      const found: Described[] = [];
-      for (const name of new Set(options.names)) found.push(await describe(cluster, name));
-      return found;
+    const groups: Described[] = [];
+    const missing: string[] = [];
+    await withCluster(options, context, async (cluster) => {
+      for (const group of new Set(options.names)) {
+        try {
+          groups.push(await describeGroup.run(cluster, { group }));
+        } catch (error) {
+          if (!(error instanceof BrokerError) || error.code !== ErrorCode.GROUP_ID_NOT_FOUND) throw error;
+          missing.push(`describe group "${group}": there is no such group`);
+        }
+      }
     });
-    const there = groups.filter(({ state }) => state !== DEAD);
-    if (context.isJson) await printJson(context, there.map(jsonOf));
+    if (context.isJson) await printJson(context, groups);
     else {
-      for (const [index, group] of there.entries()) {
+      for (const [index, group] of groups.entries()) {
         if (index > 0 && context.process.stdout.isTerminal) await print(context, "\n");
         await printGroup(group, context);
       }
     }
-    const missing = groups.filter(({ state }) => state === DEAD);
-    return await complain(
-      context,
-      ...missing.map(({ groupId }) => `describe group "${groupId}": there is no such group`),
-    );
+    return await complain(context, ...missing);
   },
 });
 
-interface Described extends GroupDescription {
-  readonly partitions: readonly PartitionLag[];
-}
-
-async function describe(cluster: Cluster, name: string): Promise<Described> {
-  const admin = new GroupAdmin(cluster, name);
-  const [description, committed] = await Promise.all([admin.describe(), admin.committed()]);
-  return { ...description, partitions: await lagOf(cluster, description, committed) };
-}
-
-function jsonOf({ members, partitions, ...group }: Described) {
-  return {
-    ...group,
-    lag: totalLag(partitions),
-    members: members.map(({ assigned, ...member }) => ({
-      ...member,
-      assigned: assigned === null
-        ? null
-        : [...assigned].map(([topic, indexes]) => ({ topic, partitions: indexes })),
-    })),
-    partitions,
-  };
-}
+type Described = OutputOf<typeof describeGroup>;
 
 async function printGroup(group: Described, context: CliContext): Promise<void> {
   const { isTerminal } = context.process.stdout;
@@ -90,8 +71,7 @@ async function printGroup(group: Described, context: CliContext): Promise<void> 
 
 function heading(group: Described, { process }: CliContext): string {
   const style = styleFor(process.stdout, process);
-  const { groupId, state, protocolType, protocol, coordinator, members, partitions } = group;
-  const lag = totalLag(partitions);
+  const { groupId, state, protocolType, protocol, coordinator, members, partitions, lag } = group;
   const kind = [protocolType || "no protocol", protocol].filter((part) => part !== "").join(", ");
   const counts = `${counted(members.length, "member")}, ${counted(partitions.length, "partition")}, lag`;
   const shade = lag > 0 ? style.yellow : style.green;
@@ -108,7 +88,10 @@ async function printMembers({ members }: Described, context: CliContext): Promis
     CLIENT: (one) => one.clientId,
     HOST: (one) => one.host,
     INSTANCE: hasStatic && ((one) => one.groupInstanceId ?? ""),
-    PARTITIONS: (one) => one.assigned === null ? "?" : shortPartitions(one.assigned),
+    PARTITIONS: (one) =>
+      one.assigned === null
+        ? "?"
+        : shortPartitions(new Map(one.assigned.map(({ topic, partitions }) => [topic, partitions]))),
   });
   await printTable(context, table);
 }

@@ -4,7 +4,6 @@ import type { GroupMember } from "../../client/group/group_admin.ts";
 import type { TopicPartitions } from "../../client/group/consumer_protocol.ts";
 import { UsageError } from "../../core/errors.ts";
 import { message, someArguments, string, valueOf } from "../options.ts";
-import { counted } from "../output.ts";
 
 /** One group or more. */
 export const groupNames = someArguments(
@@ -57,11 +56,4 @@ function ranges(numbers: readonly number[]): string {
 /** A shortened member id: the first part of the coordinator's UUID is enough. */
 export function shortMemberId({ memberId }: Pick<GroupMember, "memberId">): string {
   return memberId.replace(/(-[0-9a-f]{8})-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{12}$/, "$1");
-}
-
-/** The members of a group, for a sentence: "2 members: web (10.0.0.1), web (10.0.0.2)". */
-export function membersInWords(members: readonly GroupMember[]): string {
-  const shown = members.slice(0, 5).map(({ clientId, host }) => `${clientId || "a client"} (${host})`);
-  const more = members.length > shown.length ? `, ${members.length - shown.length} more` : "";
-  return `${counted(members.length, "member")}: ${shown.join(", ")}${more}`;
 }

@@ -1,26 +1,16 @@
 /** `sluice group reset`. */
 
-import type { Cluster } from "../../client/cluster.ts";
-import { startingPoints } from "../../client/consumer/positions.ts";
-import { BrokerError } from "../../client/errors.ts";
-import { GroupAdmin, type GroupDescription } from "../../client/group/group_admin.ts";
-import type { CommittedOffset } from "../../client/group/group_offsets.ts";
-import { committedPlaces, movesTo, type PositionMove } from "../../client/group/position_moves.ts";
-import { keyOf } from "../../client/group/topic_partitions.ts";
-import { comparePlaces } from "../../client/leaders.ts";
-import type { TopicPartition } from "../../client/leaders.ts";
+import { resetGroup } from "../../admin/groups/change.ts";
+import type { OutputOf } from "../../admin/operation.ts";
 import { UsageError } from "../../core/errors.ts";
 import { subtractLongs } from "../../core/long.ts";
-import { ErrorCode } from "../../protocol/error_codes.ts";
-import { defineCommand, type ValuesOf } from "../command.ts";
-import { type ConnectionOptions, resultFlags, withCluster } from "../connect.ts";
-import { type CliContext, say } from "../context.ts";
-import { CommandError } from "../exit.ts";
+import { defineCommand } from "../command.ts";
+import { resultFlags, withCluster } from "../connect.ts";
+import { say } from "../context.ts";
 import { argument, message, multiple, option, string, toggle } from "../options.ts";
 import { printResult } from "../output.ts";
-import { chosenPartitions } from "../partitions.ts";
 import { absolutePosition } from "../position.ts";
-import { chosenTopic, membersInWords } from "./names.ts";
+import { chosenTopic } from "./names.ts";
 import { resetPosition } from "./reset_position.ts";
 
 const flags = {
@@ -35,8 +25,6 @@ const flags = {
   }),
   dryRun: toggle("--dry-run", message`Only show what would change.`),
 };
-
-type Options = ValuesOf<typeof flags> & ConnectionOptions;
 
 export const resetCommand = defineCommand({
   options: flags,
@@ -54,13 +42,18 @@ export const resetCommand = defineCommand({
   ],
   async run(options, context) {
     if (options.allTopics === (options.topics.length > 0)) {
-      throw new UsageError("what is to be reset? Wanted either --topic or --all-topics");
+      throw new UsageError("expected either --topic or --all-topics");
     }
-    const moves = await withCluster(options, context, async (cluster) => {
-      const planned = await plan(cluster, options, context);
-      if (!options.dryRun) await apply(cluster, options.name, planned);
-      return planned;
-    });
+    const { name: group, to, dryRun } = options;
+    const target = to.at === "shift"
+      ? { shift: to.by }
+      : { to: absolutePosition(to, context.platform.clock.wallMs()) };
+    const topics = options.allTopics ? undefined : options.topics;
+    const { moves } = await withCluster(
+      options,
+      context,
+      (cluster) => resetGroup.run(cluster, { group, topics, dryRun, ...target }),
+    );
     await printResult(context, moves, {
       TOPIC: (one) => one.topic,
       PARTITION: (one) => one.partition,
@@ -73,63 +66,7 @@ export const resetCommand = defineCommand({
   },
 });
 
-/** Members continue from their own positions, not from the committed ones. */
-function refuseActive({ groupId, state, members }: GroupDescription): void {
-  if (members.length === 0 && (state === "Empty" || state === "Dead")) return;
-  throw new CommandError(
-    `group "${groupId}" is ${state} with ${membersInWords(members)}; ` +
-      "positions can only be reset while nobody is in the group, so stop its consumers first",
-  );
-}
-
-async function chosen(
-  cluster: Cluster,
-  { name, topics, allTopics }: Options,
-  committed: readonly CommittedOffset[],
-): Promise<TopicPartition[]> {
-  if (allTopics) {
-    if (committed.length === 0) {
-      throw new CommandError(`group "${name}" has no committed positions; --topic says where to begin`);
-    }
-    return await committedPlaces(cluster, committed);
-  }
-  const places = new Map<string, TopicPartition>();
-  for (const { topic, partitions } of topics) {
-    for (const place of await chosenPartitions(cluster, [topic], partitions)) places.set(keyOf(place), place);
-  }
-  return [...places.values()];
-}
-
-async function plan(cluster: Cluster, options: Options, context: CliContext): Promise<PositionMove[]> {
-  const admin = new GroupAdmin(cluster, options.name);
-  refuseActive(await admin.describe());
-  const committed = await admin.committed();
-  const places = await chosen(cluster, options, committed);
-  const { to } = options;
-  const nowMs = context.platform.clock.wallMs();
-  const position = to.at === "shift" ? { at: "end" } as const : absolutePosition(to, nowMs);
-  const points = await startingPoints(cluster, places, position);
-  const shift = to.at === "shift" ? to.by : undefined;
-  const moves = movesTo(
-    points,
-    committed,
-    shift,
-    (place) => new CommandError(`shift: the group has no position in ${place}; wanted another --to there`),
-  );
-  return moves.sort(comparePlaces);
-}
-
-async function apply(cluster: Cluster, name: string, moves: readonly PositionMove[]): Promise<void> {
-  const admin = new GroupAdmin(cluster, name);
-  const offsets = moves.map(({ topic, partition, after }) => ({ topic, partition, offset: after }));
-  const refused = (await admin.commit(offsets)).find(({ errorCode }) => errorCode !== ErrorCode.NONE);
-  if (refused === undefined) return;
-  // A member has joined since the check.
-  if (refused.errorCode === ErrorCode.UNKNOWN_MEMBER_ID) refuseActive(await admin.describe());
-  throw new BrokerError(`reset ${keyOf(refused)} of group "${name}"`, refused.errorCode);
-}
-
-function changeOf({ before, after }: PositionMove): string {
+function changeOf({ before, after }: OutputOf<typeof resetGroup>["moves"][number]): string {
   if (before === null) return "new";
   const change = subtractLongs(after, before);
   return change > 0 ? `+${change}` : `${change}`;

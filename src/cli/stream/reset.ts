@@ -1,5 +1,6 @@
 /** `sluice stream reset`. */
 
+import { membersInWords } from "../../admin/groups/change.ts";
 import { deleteTopics, listTopics } from "../../client/admin/topics.ts";
 import type { Cluster } from "../../client/cluster.ts";
 import { mustSucceed } from "../../client/errors.ts";
@@ -12,7 +13,6 @@ import { defineCommand } from "../command.ts";
 import { connectionFlags, withCluster } from "../connect.ts";
 import { print, tell } from "../context.ts";
 import { CommandError } from "../exit.ts";
-import { membersInWords } from "../group/names.ts";
 import { argument, message, string, toggle } from "../options.ts";
 import { checkedApplicationId, defaultStateDir } from "./instance.ts";
 import { stateDirFlag } from "./run_command.ts";

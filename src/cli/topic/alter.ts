@@ -1,15 +1,12 @@
 /** `sluice topic alter`. */
 
-import type { Outcome } from "../../client/admin/call.ts";
-import { alterConfigs, type ConfigChange, ResourceType } from "../../client/admin/configs.ts";
-import { growTopic } from "../../client/admin/topics.ts";
+import { alterTopic } from "../../admin/topics/change.ts";
 import { UsageError } from "../../core/errors.ts";
-import { ErrorCode } from "../../protocol/error_codes.ts";
 import { defineCommand } from "../command.ts";
+import { distinctConfigs } from "../config_values.ts";
 import { connectionFlagsOfTopics, withCluster } from "../connect.ts";
 import { tell } from "../context.ts";
 import { argument, integer, message, multiple, option, optional, string } from "../options.ts";
-import { exitCodeForOutcomes } from "../refused.ts";
 import { configFlag, deletedConfig, splitConfigs } from "./config_flags.ts";
 
 export const alterCommand = defineCommand({
@@ -33,23 +30,12 @@ export const alterCommand = defineCommand({
   async run(options, context) {
     const { name, partitions } = options;
     const { configs, connection } = splitConfigs(options);
-    const changes: ConfigChange[] = [
-      ...configs.map(([config, value]) => ({ name: config, value })),
-      ...options.deleteConfigs.map((config) => ({ name: config, value: null })),
-    ];
+    const changes = [...configs, ...options.deleteConfigs.map((config) => [config, null] as const)];
     if (partitions === undefined && changes.length === 0) {
-      throw new UsageError("nothing to change; wanted --partitions, --config or --delete-config");
+      throw new UsageError("nothing to change; expected --partitions, --config or --delete-config");
     }
-    const outcomes: Outcome[] = [];
-    await withCluster(connection, context, async (cluster) => {
-      if (changes.length > 0) {
-        outcomes.push(await alterConfigs(cluster, { type: ResourceType.TOPIC, name }, changes));
-      }
-      const isRefused = outcomes.some((one) => one.errorCode !== ErrorCode.NONE);
-      if (partitions !== undefined && !isRefused) outcomes.push(await growTopic(cluster, name, partitions));
-    });
-    const isDone = outcomes.every((one) => one.errorCode === ErrorCode.NONE);
-    if (isDone) await tell(context, `changed topic ${name}`);
-    return await exitCodeForOutcomes((name) => `change topic "${name}"`, outcomes, context);
+    const input = { topic: name, partitions, configs: distinctConfigs(changes) };
+    await withCluster(connection, context, (cluster) => alterTopic.run(cluster, input));
+    await tell(context, `changed topic ${name}`);
   },
 });

@@ -1,9 +1,8 @@
 /** `sluice topic describe`. */
 
-import { type ConfigEntry, describeConfigs, ResourceType } from "../../client/admin/configs.ts";
-import { describePartitions, type PartitionDescription } from "../../client/admin/partitions.ts";
+import type { OutputOf } from "../../admin/operation.ts";
+import { describeTopic } from "../../admin/topics/describe.ts";
 import { listTopics } from "../../client/admin/topics.ts";
-import type { Cluster, TopicMetadata } from "../../client/cluster.ts";
 import { defineCommand, type ValuesOf } from "../command.ts";
 import { type ConnectionOptions, resultFlags, withCluster } from "../connect.ts";
 import { type CliContext, print } from "../context.ts";
@@ -37,8 +36,8 @@ export const describeCommand = defineCommand({
   async run(options, context) {
     if (options.storage) return await runStorage(options, context);
     const found = await withCluster(options, context, async (cluster) => {
-      const topics = await listTopics(cluster, options.names);
-      return await Promise.all(topics.map((topic) => describe(cluster, topic)));
+      const names = [...new Set(options.names)].sort();
+      return await Promise.all(names.map((topic) => describeTopic.run(cluster, { topic })));
     });
     const shown = found.map((topic) => ({
       ...topic,
@@ -49,21 +48,7 @@ export const describeCommand = defineCommand({
   },
 });
 
-interface TopicDescription {
-  readonly name: string;
-  readonly topicId: string;
-  readonly isInternal: boolean;
-  readonly partitions: readonly PartitionDescription[];
-  readonly configs: readonly ConfigEntry[];
-}
-
-async function describe(cluster: Cluster, topic: TopicMetadata): Promise<TopicDescription> {
-  const [partitions, configs] = await Promise.all([
-    describePartitions(cluster, topic.name, topic.partitions),
-    describeConfigs(cluster, { type: ResourceType.TOPIC, name: topic.name }),
-  ]);
-  return { ...topic, partitions: partitions.map(({ stored: _, ...one }) => one), configs };
-}
+type TopicDescription = OutputOf<typeof describeTopic>;
 
 async function runStorage(options: Options, context: CliContext): Promise<void> {
   const { topics, dirs } = await withCluster(options, context, async (cluster) => {
@@ -83,9 +68,16 @@ async function runStorage(options: Options, context: CliContext): Promise<void> 
   }
 }
 
-function jsonOf({ configs, ...topic }: TopicDescription) {
+function jsonOf({ configs, partitions, ...topic }: TopicDescription) {
   return {
     ...topic,
+    partitions: partitions.map((
+      { partition, leader, isUnderReplicated: _, replicaStates: __, ...state },
+    ) => ({
+      index: partition,
+      leaderId: leader,
+      ...state,
+    })),
     configs: configs.map(({ name, value, source }) => ({ name, value, source })),
   };
 }
@@ -105,8 +97,8 @@ async function printTopic(
   const ofPipe = !isTerminal && (() => topic.name);
   const table = tableOf(topic.partitions, {
     TOPIC: ofPipe,
-    PARTITION: (one) => one.index,
-    LEADER: (one) => one.leaderId < 0 ? "none" : one.leaderId,
+    PARTITION: (one) => one.partition,
+    LEADER: (one) => one.leader < 0 ? "none" : one.leader,
     REPLICAS: (one) => one.replicas.join(","),
     "IN SYNC": (one) => one.isr.join(","),
     START: (one) => one.startOffset ?? "?",
@@ -136,7 +128,7 @@ async function printTopic(
 async function printFailures({ partitions }: TopicDescription, context: CliContext): Promise<void> {
   const failing = partitions.filter(({ remote }) => (remote?.failure ?? null) !== null);
   for (const [failure, of] of Map.groupBy(failing, ({ remote }) => remote!.failure!)) {
-    const indexes = of.map(({ index }) => index).join(", ");
+    const indexes = of.map(({ partition }) => partition).join(", ");
     await print(context, `\nRemote storage fails for partition ${indexes}: ${failure}\n`);
   }
 }

@@ -1,6 +1,6 @@
 /** `sluice topic list`. */
 
-import { countsOf, listTopics } from "../../client/admin/topics.ts";
+import { listTopics } from "../../admin/topics/describe.ts";
 import { defineCommand } from "../command.ts";
 import { resultFlags, withCluster } from "../connect.ts";
 import { message, toggle } from "../options.ts";
@@ -19,9 +19,8 @@ export const listCommand = defineCommand({
     ["sluice topic list -o json | jq '.[] | select(.leaderless > 0)'", "Topics that cannot be written"],
   ],
   async run(options, context) {
-    const topics = await withCluster(options, context, (cluster) => listTopics(cluster));
-    const shown = topics.filter((one) => options.internal || !one.isInternal)
-      .map((one) => ({ ...one, ...countsOf(one) }));
+    const { topics } = await withCluster(options, context, (cluster) => listTopics.run(cluster, options));
+    const shown = topics.map(({ offline, ...topic }) => ({ ...topic, leaderless: offline }));
     await printResult(context, shown, {
       TOPIC: (one) => one.name,
       PARTITIONS: (one) => one.partitions,

@@ -1,13 +1,11 @@
 /** `sluice topic trim`. */
 
-import { trimPartitions } from "../../client/admin/topics.ts";
-import { startingPoints } from "../../client/consumer/positions.ts";
+import { trimTopic } from "../../admin/topics/change.ts";
 import { defineCommand } from "../command.ts";
 import { resultFlags, withCluster } from "../connect.ts";
 import { argument, integer, message, multiple, option, string } from "../options.ts";
 import { printResult } from "../output.ts";
 import { absolutePosition, position } from "../position.ts";
-import { chosenPartitions } from "../partitions.ts";
 
 export const trimCommand = defineCommand({
   options: {
@@ -29,22 +27,10 @@ export const trimCommand = defineCommand({
     ["sluice topic trim orders --before 1000 --partition 0", "Up to an offset of one partition"],
   ],
   async run(options, context) {
-    const { name } = options;
     const before = absolutePosition(options.before, context.platform.clock.wallMs());
-    const trimmed = await withCluster(options, context, async (cluster) => {
-      const places = await chosenPartitions(cluster, [name], options.partitions);
-      const points = await startingPoints(cluster, places, before);
-      // A position that retention has passed already removes nothing.
-      const wanted = points.map((one) => ({ ...one, offset: Math.max(one.offset, one.startOffset) }));
-      const starts = await trimPartitions(cluster, wanted);
-      return points.map(({ partition, startOffset, endOffset }, index) => ({
-        partition,
-        removed: Math.max(0, starts[index]! - startOffset),
-        startOffset: starts[index]!,
-        endOffset,
-      }));
-    });
-    await printResult(context, trimmed, {
+    const input = { topic: options.name, before, partitions: options.partitions };
+    const trimmed = await withCluster(options, context, (cluster) => trimTopic.run(cluster, input));
+    await printResult(context, trimmed.partitions, {
       PARTITION: (one) => one.partition,
       REMOVED: (one) => one.removed,
       START: (one) => one.startOffset,

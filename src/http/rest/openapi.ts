@@ -3,7 +3,14 @@
 import { PROBLEM_TYPE, type ProblemStatus, statusTitles } from "./problem.ts";
 import { problemSchema } from "./problem_schema.ts";
 import type { Route } from "./route.ts";
-import { COMPONENT, type Component, isOptional, type JsonSchema, type Schema, type Shape } from "./schema.ts";
+import {
+  COMPONENT,
+  type Component,
+  isOptional,
+  type JsonSchema,
+  type Schema,
+  type Shape,
+} from "../../admin/schema.ts";
 
 /** Problems that any request may come back with. */
 const everywhere: readonly ProblemStatus[] = [400, 403, 421, 429, 500, 503, 504];

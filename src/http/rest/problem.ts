@@ -1,12 +1,13 @@
 /** Errors as `application/problem+json` (RFC 9457), with Kafka's error code where there is one. */
 
+import { OperationError } from "../../admin/operation.ts";
 import { BrokerError, UnreachableError } from "../../client/errors.ts";
 import { DecodeError, UsageError } from "../../core/errors.ts";
 import { NetworkError } from "../../platform/network.ts";
 import { jsonText } from "../json.ts";
 import { ErrorCode, errorInfo, type ErrorName } from "../../protocol/error_codes.ts";
 import type { problemSchema } from "./problem_schema.ts";
-import type { Infer } from "./schema.ts";
+import type { Infer } from "../../admin/schema.ts";
 
 /** The statuses of errors, with their titles. */
 export const statusTitles = {
@@ -112,6 +113,8 @@ const byError: Readonly<Partial<Record<ErrorName, ProblemStatus>>> = {
   ...statuses(504, ["REQUEST_TIMED_OUT"]),
 };
 
+const byKind = { invalid: 422, forbidden: 403, missing: 404, conflict: 409 } as const;
+
 function statuses(
   status: ProblemStatus,
   names: readonly ErrorName[],
@@ -128,6 +131,7 @@ export function statusOfCode(code: number): ProblemStatus {
 /** Converts any error to a problem. Unexpected errors are faults of Sluice: status 500, with details in the log. */
 export function problemOf(error: unknown): Problem {
   if (error instanceof Problem) return error;
+  if (error instanceof OperationError) return new Problem(byKind[error.kind], error.message);
   if (error instanceof UsageError) return new Problem(400, error.message);
   if (error instanceof BrokerError) {
     return new Problem(statusOfCode(error.code), error.message, { code: error.code });

@@ -1,6 +1,6 @@
 /** How a problem is described in the OpenAPI document. */
 
-import { boolean, integer, list, named, optional, string, struct } from "./schema.ts";
+import { boolean, integer, list, named, optional, string, struct } from "../../admin/schema.ts";
 
 export const problemSchema = named(
   "Problem",

@@ -4,7 +4,7 @@ import type { Right } from "../../security/acl/rights.ts";
 import type { Sender } from "../sender.ts";
 import type { ProblemStatus } from "./problem.ts";
 import type { RestContext } from "./context.ts";
-import type { Schema, Shape, ShapeOf } from "./schema.ts";
+import type { Schema, Shape, ShapeOf } from "../../admin/schema.ts";
 
 export type Method = "GET" | "POST" | "PATCH" | "DELETE";
 

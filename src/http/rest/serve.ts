@@ -11,7 +11,7 @@ import { MAX_BODY_BYTES } from "./context.ts";
 import type { RestContext } from "./context.ts";
 import { type FieldFault, Problem, problemOf, problemResponse } from "./problem.ts";
 import type { Method, Reply, Route } from "./route.ts";
-import { InvalidValue, isOptional, sameName, type Schema, type Shape } from "./schema.ts";
+import { InvalidValue, isOptional, sameName, type Schema, type Shape } from "../../admin/schema.ts";
 
 const JSON_TYPE = "application/json";
 const NO_STORE = { "content-type": JSON_TYPE, "cache-control": "no-store" };

@@ -9,11 +9,21 @@ import { BrokerError } from "../../../client/errors.ts";
 import { ErrorCode } from "../../../protocol/error_codes.ts";
 import { ClusterRight, TopicRight } from "../../../security/acl/rights.ts";
 import type { Sender } from "../../sender.ts";
-import { partitionIndex, topicName } from "../params.ts";
+import { partitionIndex, topicName } from "../../../admin/fields.ts";
 import { problemBody, problemOf } from "../problem.ts";
 import { problemSchema } from "../problem_schema.ts";
 import { route } from "../route.ts";
-import { boolean, type Infer, integer, list, named, nullable, optional, string, struct } from "../schema.ts";
+import {
+  boolean,
+  type Infer,
+  integer,
+  list,
+  named,
+  nullable,
+  optional,
+  string,
+  struct,
+} from "../../../admin/schema.ts";
 
 const MAX_MOVES = 10_000;
 const MAX_REPLICAS = 100;

@@ -2,9 +2,19 @@
 
 import type { ClusterOverview } from "../../../client/admin/overview.ts";
 import { ClusterRight, TopicRight } from "../../../security/acl/rights.ts";
-import { partitionIndex } from "../params.ts";
+import { partitionIndex } from "../../../admin/fields.ts";
 import { route } from "../route.ts";
-import { boolean, integer, list, named, nullable, number, oneOf, string, struct } from "../schema.ts";
+import {
+  boolean,
+  integer,
+  list,
+  named,
+  nullable,
+  number,
+  oneOf,
+  string,
+  struct,
+} from "../../../admin/schema.ts";
 
 const time = (description: string) =>
   nullable(integer({ description: `${description} In Unix milliseconds; null when that never was.` }));

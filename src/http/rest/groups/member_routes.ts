@@ -19,7 +19,7 @@ import { defaultMembershipOptions } from "../../../client/group/options.ts";
 import { flatten } from "../../../client/group/topic_partitions.ts";
 import { GroupRight, TopicRight } from "../../../security/acl/rights.ts";
 import type { RestContext } from "../context.ts";
-import { groupId, partitionIndex, topicName } from "../params.ts";
+import { groupId, partitionIndex, topicName } from "../../../admin/fields.ts";
 import { Problem } from "../problem.ts";
 import { route } from "../route.ts";
 import {
@@ -33,8 +33,8 @@ import {
   string,
   struct,
   withDefault,
-} from "../schema.ts";
-import { assignedPartitions } from "./routes.ts";
+} from "../../../admin/schema.ts";
+import { assignedPartitions } from "../../../admin/groups/describe.ts";
 
 /** How long a member may wait for the others of its group, in milliseconds. */
 const REBALANCE_TIMEOUT_MS = 60_000;

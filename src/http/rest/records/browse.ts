@@ -12,7 +12,7 @@ import type { Isolation } from "../../../client/offsets.ts";
 import type { TopicPartition } from "../../../client/leaders.ts";
 import { ErrorCode } from "../../../protocol/error_codes.ts";
 import { TopicRight } from "../../../security/acl/rights.ts";
-import { positionOr, topicName } from "../params.ts";
+import { positionOr, topicName } from "../../../admin/fields.ts";
 import { Problem } from "../problem.ts";
 import { route } from "../route.ts";
 import {
@@ -25,8 +25,8 @@ import {
   string,
   struct,
   withDefault,
-} from "../schema.ts";
-import { freshTopic } from "../topics/describe.ts";
+} from "../../../admin/schema.ts";
+import { freshTopic } from "../../../admin/topics/partitions.ts";
 import { FETCH_BYTES, isolationParam, viewParams } from "./consume.ts";
 import { partitionList } from "./partition_list.ts";
 import { type RecordJson, storedRecord } from "./record_json.ts";

@@ -5,8 +5,8 @@
 
 import { isUtf8 } from "node:buffer";
 import { CHUNK_BYTES, LongString } from "../../json.ts";
-import type { Json } from "../schema.ts";
-import { InvalidValue } from "../schema.ts";
+import type { Json } from "../../../admin/schema.ts";
+import { InvalidValue } from "../../../admin/schema.ts";
 import { parseExact, printExact } from "../../../core/exact_json.ts";
 import { fromBase64, toBase64 } from "../../../core/base64.ts";
 import { encodeUtf8, textOf } from "../../../core/bytes.ts";

@@ -1,6 +1,6 @@
 /** A list of partitions in a query. */
 
-import { InvalidValue, type Schema } from "../schema.ts";
+import { InvalidValue, type Schema } from "../../../admin/schema.ts";
 
 const MAX_PARTITIONS = 1_000;
 const LIST = /^\d{1,9}(-\d{1,9})?(,\d{1,9}(-\d{1,9})?)*$/;

@@ -4,7 +4,7 @@ import type { Producer } from "../../../client/producer/producer.ts";
 import type { RecordResult } from "../../../client/producer/options.ts";
 import { TopicRight } from "../../../security/acl/rights.ts";
 import { contentTypeOf, parseLargeJson } from "../body.ts";
-import { partitionIndex, topicName } from "../params.ts";
+import { partitionIndex, topicName } from "../../../admin/fields.ts";
 import { problemBody, problemOf } from "../problem.ts";
 import { problemSchema } from "../problem_schema.ts";
 import { route } from "../route.ts";
@@ -20,7 +20,7 @@ import {
   string,
   struct,
   withDefault,
-} from "../schema.ts";
+} from "../../../admin/schema.ts";
 import { acksNames } from "./producers.ts";
 import { newRecords, recordsOf, recordsOfLines, type SentRecord } from "./read_records.ts";
 import { newRecord } from "./record_json.ts";

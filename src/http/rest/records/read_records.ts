@@ -8,7 +8,7 @@ import { PROGRAMS_TOPIC } from "../../../protocol/records/stream_programs.ts";
 import { parseJson } from "../body.ts";
 import { MAX_BATCH_RECORDS } from "../context.ts";
 import { Problem } from "../problem.ts";
-import { InvalidValue, list, named, optional, struct } from "../schema.ts";
+import { InvalidValue, list, named, optional, struct } from "../../../admin/schema.ts";
 import { readValue } from "../serve.ts";
 import { type NewRecord, newRecord, recordOf } from "./record_json.ts";
 import { type Destination, schemaChoice, type Write, writerFor } from "./schema_writer.ts";

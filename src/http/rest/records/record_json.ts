@@ -5,7 +5,7 @@ import type { TopicPartition } from "../../../client/leaders.ts";
 import type { ProducerRecord } from "../../../client/producer/options.ts";
 import type { Long } from "../../../core/long.ts";
 import { SCHEMA_TYPES } from "../../../schemas/schema.ts";
-import { partitionIndex, timestamp } from "../params.ts";
+import { partitionIndex, timestamp } from "../../../admin/fields.ts";
 import {
   anyJson,
   either,
@@ -21,7 +21,7 @@ import {
   optional,
   string,
   struct,
-} from "../schema.ts";
+} from "../../../admin/schema.ts";
 import { schemaChoice } from "./schema_writer.ts";
 import { bytesOf, shownBytes, type ValueFormat } from "./json_values.ts";
 

@@ -17,7 +17,16 @@ import { demandChange, maySee } from "../../registry/rights.ts";
 import type { Sender } from "../../sender.ts";
 import type { RestContext } from "../context.ts";
 import { Problem } from "../problem.ts";
-import { type Infer, integer, InvalidValue, named, oneOf, optional, string, struct } from "../schema.ts";
+import {
+  type Infer,
+  integer,
+  InvalidValue,
+  named,
+  oneOf,
+  optional,
+  string,
+  struct,
+} from "../../../admin/schema.ts";
 import type { NewRecord, ReadyRecord } from "./record_json.ts";
 
 /** How many different schemas the records of one request may name. */

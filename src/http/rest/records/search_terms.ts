@@ -3,7 +3,7 @@
 import { decodeUtf8, encodeUtf8 } from "../../../core/bytes.ts";
 import { indexOfBytes } from "../../../core/lists.ts";
 import type { Decoded, ReadableRecord } from "../../../registry/readable_records.ts";
-import { optional, string } from "../schema.ts";
+import { optional, string } from "../../../admin/schema.ts";
 
 const MAX_TERM_LENGTH = 1_000;
 

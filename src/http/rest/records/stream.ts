@@ -16,11 +16,11 @@ import { CHUNK_BYTES, chunksOf, jsonPieceSteps, type Piece } from "../../json.ts
 import type { Timer } from "../../../platform/platform.ts";
 import { TopicRight } from "../../../security/acl/rights.ts";
 import type { RestContext } from "../context.ts";
-import { positionOr, topicName } from "../params.ts";
+import { positionOr, topicName } from "../../../admin/fields.ts";
 import { Problem, problemBody, problemOf } from "../problem.ts";
 import { route } from "../route.ts";
-import { integer, optional, string } from "../schema.ts";
-import { freshTopic } from "../topics/describe.ts";
+import { integer, optional, string } from "../../../admin/schema.ts";
+import { freshTopic } from "../../../admin/topics/partitions.ts";
 import { isolationParam, startingPoint, viewParams } from "./consume.ts";
 import { partitionList } from "./partition_list.ts";
 import type { RecordView } from "./record_view.ts";

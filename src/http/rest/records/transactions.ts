@@ -9,10 +9,19 @@ import { ClusterRight } from "../../../security/acl/rights.ts";
 import type { Sender } from "../../sender.ts";
 import { parseLargeJson } from "../body.ts";
 import { MAX_BATCH_RECORDS, type RestContext } from "../context.ts";
-import { partitionIndex } from "../params.ts";
+import { partitionIndex } from "../../../admin/fields.ts";
 import { Problem } from "../problem.ts";
 import { route } from "../route.ts";
-import { type Infer, integer, InvalidValue, list, long, mapOf, named, struct } from "../schema.ts";
+import {
+  type Infer,
+  integer,
+  InvalidValue,
+  list,
+  long,
+  mapOf,
+  named,
+  struct,
+} from "../../../admin/schema.ts";
 import { readValue } from "../serve.ts";
 import { store } from "./produce.ts";
 import { MAX_RECORD_BYTES } from "./producers.ts";

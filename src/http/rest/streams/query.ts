@@ -10,7 +10,16 @@ import {
 import { TopicRight } from "../../../security/acl/rights.ts";
 import { Problem } from "../problem.ts";
 import { route } from "../route.ts";
-import { anyJson, boolean, integer, list, optional, string, struct, withDefault } from "../schema.ts";
+import {
+  anyJson,
+  boolean,
+  integer,
+  list,
+  optional,
+  string,
+  struct,
+  withDefault,
+} from "../../../admin/schema.ts";
 
 const TIMEOUT_MS = 10_000;
 const statuses = { unknown: 404, invalid: 422, unavailable: 503 } as const;

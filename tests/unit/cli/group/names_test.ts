@@ -1,12 +1,8 @@
 /** Partitions, members and positions as people write and read them in the group commands. */
 
 import assert from "node:assert/strict";
-import {
-  membersInWords,
-  parseChosenTopic,
-  shortMemberId,
-  shortPartitions,
-} from "../../../../src/cli/group/names.ts";
+import { membersInWords } from "../../../../src/admin/groups/change.ts";
+import { parseChosenTopic, shortMemberId, shortPartitions } from "../../../../src/cli/group/names.ts";
 import { parseResetPosition } from "../../../../src/cli/group/reset_position.ts";
 import { UsageError } from "../../../../src/core/errors.ts";
 

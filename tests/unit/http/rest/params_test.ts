@@ -1,13 +1,13 @@
 /** Positions and partitions as queries say them. */
 
 import assert from "node:assert/strict";
-import { parsePosition } from "../../../../src/http/rest/params.ts";
+import { parsePosition } from "../../../../src/admin/fields.ts";
 import { continuationOf, rangesOf } from "../../../../src/http/rest/records/browse.ts";
 import { parsePartitions } from "../../../../src/http/rest/records/partition_list.ts";
 import { idOfOffsets, offsetsOfId } from "../../../../src/http/rest/records/stream.ts";
 import { produceTarget } from "../../../../src/http/rest/records/quick_produce.ts";
 import { Problem } from "../../../../src/http/rest/problem.ts";
-import { InvalidValue } from "../../../../src/http/rest/schema.ts";
+import { InvalidValue } from "../../../../src/admin/schema.ts";
 
 Deno.test("positions", () => {
   assert.deepEqual(parsePosition("earliest"), { at: "start" });

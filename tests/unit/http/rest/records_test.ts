@@ -12,7 +12,7 @@ import { newRecord, recordJson, recordOf } from "../../../../src/http/rest/recor
 import { parseExact, printExact } from "../../../../src/core/exact_json.ts";
 import { indexOfBytes } from "../../../../src/core/lists.ts";
 import { recordFilter } from "../../../../src/http/rest/records/search_terms.ts";
-import { InvalidValue, type Json } from "../../../../src/http/rest/schema.ts";
+import { InvalidValue, type Json } from "../../../../src/admin/schema.ts";
 
 function shown(bytes: Uint8Array | null, format: ValueFormat): Record<string, unknown> {
   return shownBytes("value", bytes, format);

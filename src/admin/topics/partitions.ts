@@ -1,11 +1,12 @@
-/** The description of a topic: partitions with their replicas, offsets and sizes, and its configs. */
+/** Finds the partitions of a topic, and describes their replicas, offsets and sizes. */
 
-import { describePartitions } from "../../../client/admin/partitions.ts";
-import { countsOf, isUnderReplicated } from "../../../client/admin/topics.ts";
-import type { Cluster, PartitionMetadata, TopicMetadata } from "../../../client/cluster.ts";
-import { BrokerError } from "../../../client/errors.ts";
-import { ErrorCode } from "../../../protocol/error_codes.ts";
-import { partitionIndex } from "../params.ts";
+import { describePartitions } from "../../client/admin/partitions.ts";
+import { isUnderReplicated } from "../../client/admin/topics.ts";
+import type { Cluster, PartitionMetadata, TopicMetadata } from "../../client/cluster.ts";
+import { BrokerError } from "../../client/errors.ts";
+import type { TopicPartition } from "../../client/leaders.ts";
+import { ErrorCode } from "../../protocol/error_codes.ts";
+import { partitionIndex } from "../fields.ts";
 import { boolean, type Infer, integer, list, named, nullable, string, struct } from "../schema.ts";
 
 const brokerIds = (description: string) => list(integer(), { description });
@@ -19,19 +20,21 @@ export const partitionState = named(
     leaderEpoch: integer(),
     replicas: brokerIds("Brokers, the preferred leader first."),
     isr: brokerIds("The replicas that are in sync."),
-    offlineReplicas: brokerIds("The replicas that nobody reaches."),
+    offlineReplicas: brokerIds("The replicas that are offline."),
     isUnderReplicated: boolean(),
-    startOffset: nullable(integer({ description: "The first offset; null when nobody can be asked." })),
+    startOffset: nullable(
+      integer({ description: "The first offset; null when the leader does not respond." }),
+    ),
     endOffset: nullable(
-      integer({ description: "The offset of the next record; null when nobody can be asked." }),
+      integer({ description: "The offset of the next record; null when the leader does not respond." }),
     ),
     sizeBytes: nullable(
-      integer({ description: "On the disk of the leader; null when nobody can be asked." }),
+      integer({ description: "On the disk of the leader; null when the leader does not respond." }),
     ),
     localStartOffset: nullable(
       integer({
         description:
-          "The first offset on the disk; earlier ones are in remote storage. Null when nobody can be asked.",
+          "The first offset on the disk; earlier ones are in remote storage. Null when the leader does not respond.",
       }),
     ),
     remote: nullable(
@@ -40,7 +43,7 @@ export const partitionState = named(
         struct({
           sizeBytes: integer({ description: "In remote storage." }),
           copyLagBytes: integer({ description: "Closed segments that are not copied there yet." }),
-          failure: nullable(string({ description: "Why it fails; null when it does not." })),
+          failure: nullable(string({ description: "The error of the last request to the store, or null." })),
         }),
       ),
     ),
@@ -59,32 +62,7 @@ export const partitionState = named(
   }),
 );
 
-/** A topic in a list. */
-export const topicSummary = named(
-  "TopicSummary",
-  struct({
-    name: string(),
-    topicId: string(),
-    isInternal: boolean({ description: "Whether Kafka keeps it for itself." }),
-    partitions: integer({ description: "How many." }),
-    replicationFactor: integer(),
-    underReplicated: integer({ description: "How many partitions have replicas that are not in sync." }),
-    offline: integer({ description: "How many partitions have no leader." }),
-  }),
-);
-
-export function summaryOf(topic: TopicMetadata): Infer<typeof topicSummary> {
-  const { leaderless, ...counts } = countsOf(topic);
-  return {
-    name: topic.name,
-    topicId: topic.topicId,
-    isInternal: topic.isInternal,
-    ...counts,
-    offline: leaderless,
-  };
-}
-
-/** The state of a partition, as answers have it. */
+/** Describes some partitions of a topic. */
 export async function partitionStates(
   cluster: Cluster,
   topic: string,
@@ -95,9 +73,6 @@ export async function partitionStates(
     partition: index,
     leader: leaderId,
     ...one,
-    replicas: [...one.replicas],
-    isr: [...one.isr],
-    offlineReplicas: [...one.offlineReplicas],
     isUnderReplicated: isUnderReplicated(one),
     replicaStates: stored.map(({ brokerId, sizeBytes, offsetLag, logDir }) => ({
       broker: brokerId,
@@ -128,4 +103,20 @@ export async function freshPartition(
     ErrorCode.UNKNOWN_TOPIC_OR_PARTITION,
     `there is no such partition; the topic has ${partitions.length}`,
   );
+}
+
+/** All partitions of a topic, or those with the numbers `only`. Throws `BrokerError` for a missing one. */
+export async function partitionsOf(
+  cluster: Cluster,
+  topic: string,
+  only: readonly number[] = [],
+): Promise<TopicPartition[]> {
+  const { partitions } = await freshTopic(cluster, topic);
+  const missing = only.find((index) => index >= partitions.length);
+  if (missing !== undefined) {
+    const detail = `topic "${topic}" has no partition ${missing}; its last one is ${partitions.length - 1}`;
+    throw new BrokerError(`${topic}-${missing}`, ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, detail);
+  }
+  const indexes = only.length > 0 ? [...new Set(only)] : partitions.map(({ index }) => index);
+  return indexes.map((partition) => ({ topic, partition }));
 }

@@ -1,18 +1,28 @@
-/** Parameters that several routes share. */
+/** Input and output fields that several operations share. */
 
-import { type Long, parseLong } from "../../core/long.ts";
-import { MOMENT_PATTERN, parseMoment } from "../../core/moment.ts";
-import type { Position } from "../../client/consumer/positions.ts";
-import { NO_TIMESTAMP } from "../../records/batch.ts";
+import { type Long, parseLong } from "../core/long.ts";
+import { MOMENT_PATTERN, parseMoment } from "../core/moment.ts";
+import type { ConfigChange } from "../client/admin/configs.ts";
+import type { Position } from "../client/consumer/positions.ts";
+import { NO_TIMESTAMP } from "../records/batch.ts";
 import {
+  boolean,
   either,
+  type Infer,
   integer,
   InvalidValue,
+  list,
   long,
+  mapOf,
+  named,
+  nullable,
+  number,
+  optional,
   type OptionalSchema,
   quoted,
   type Schema,
   string,
+  struct,
 } from "./schema.ts";
 
 export const topicName = string({
@@ -29,6 +39,48 @@ export const partitionIndex = integer({
   maximum: 2_147_483_647,
   examples: [0],
 });
+
+/** Some partitions of a topic. */
+export const partitionIndexes = optional(
+  list(partitionIndex, {
+    description: "Only these partitions; by default all.",
+    minItems: 1,
+    maxItems: 10_000,
+  }),
+);
+
+export const configEntry = named(
+  "Config",
+  struct({
+    name: string(),
+    value: nullable(string({ description: "Null for a secret, or when it has no value." })),
+    source: string({ description: "The origin of the value: `topic`, `cluster`, `file`, `default`, ..." }),
+    isReadOnly: boolean(),
+    isSensitive: boolean(),
+  }),
+);
+
+export const MAX_CONFIGS = 200;
+
+export const configValue = either("text, a number or a boolean", [
+  string({ maxLength: 32_767 }),
+  long(),
+  number(),
+  boolean(),
+]);
+
+export const configChanges = mapOf(nullable(configValue), {
+  description: "The configs to set; null resets one to its default. Other configs stay unchanged.",
+  maxProperties: MAX_CONFIGS,
+});
+
+/** {@link configChanges} as the client takes them. */
+export function changesOf(configs: Infer<typeof configChanges>): ConfigChange[] {
+  return Object.entries(configs).map(([name, value]) => ({
+    name,
+    value: value === null ? null : String(value),
+  }));
+}
 
 export const groupId = string({
   description: "The id of a consumer group.",
@@ -57,7 +109,7 @@ export function parsePosition(text: string): Position {
 
 function noPosition(text: string): InvalidValue {
   return new InvalidValue(
-    `"${text}" is not a position; wanted earliest, latest, an offset, -N for N records before the end, ` +
+    `"${text}" is not a position; expected earliest, latest, an offset, -N for N records before the end, ` +
       `@ and Unix milliseconds, or a time such as 2026-01-31T12:00:00Z`,
   );
 }
@@ -69,7 +121,7 @@ export const timestamp: Schema<Long> = either("Unix milliseconds or a time such 
     json: { type: "string", pattern: `^${MOMENT_PATTERN}$`, examples: ["2026-01-31T12:00:00Z"] },
     read: (value) => {
       const ms = typeof value === "string" ? parseMoment(value) : null;
-      if (ms === null) throw new InvalidValue("is no time");
+      if (ms === null) throw new InvalidValue("is not a time");
       return ms;
     },
   } satisfies Schema<Long>,

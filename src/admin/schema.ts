@@ -1,5 +1,5 @@
 /**
- * Schemas of the REST interface: one declaration parses and validates a value, describes it in the OpenAPI document
+ * Schemas of inputs and outputs: one declaration parses and validates a value, describes it in the OpenAPI document
  * (JSON Schema 2020-12) and has a TypeScript type. Valid values cost no more than the new objects; the path of an
  * error is only built when there is one.
  *
@@ -9,8 +9,8 @@
  * number, received string" where we name the value and its bounds. Each of these needs code of ours around it.
  */
 
-import { isFields, longOf, plainNumber, printExact } from "../../core/exact_json.ts";
-import { type Long, MAX_LONG, MIN_LONG, parseLong } from "../../core/long.ts";
+import { isFields, longOf, plainNumber, printExact } from "../core/exact_json.ts";
+import { type Long, MAX_LONG, MIN_LONG, parseLong } from "../core/long.ts";
 
 /** A JSON Schema, as far as it is used here. */
 export type JsonSchema = { readonly [keyword: string | symbol]: unknown };
@@ -190,7 +190,7 @@ export function nullable<T>(schema: Schema<T>): Schema<T | null> {
 export function list<T>(
   element: Schema<T>,
   options: { readonly description?: string; readonly minItems?: number; readonly maxItems?: number } = {},
-): Schema<T[]> {
+): Schema<readonly T[]> {
   const { minItems = 0, maxItems = Infinity } = options;
   const bounds = [
     ...(minItems > 0 ? [`at least ${minItems}`] : []),

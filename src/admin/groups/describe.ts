@@ -1,0 +1,132 @@
+/** The operations that describe consumer groups. */
+
+import { BrokerError } from "../../client/errors.ts";
+import { DEAD, GroupAdmin, listGroups as groupsOf } from "../../client/group/group_admin.ts";
+import { lagOf, totalLag } from "../../client/group/lag.ts";
+import { ErrorCode } from "../../protocol/error_codes.ts";
+import { ClusterRight, GroupRight, TopicRight } from "../../security/acl/rights.ts";
+import { groupId, partitionIndex } from "../fields.ts";
+import { operation } from "../operation.ts";
+import { integer, list, long, named, nullable, optional, string, struct } from "../schema.ts";
+
+/** Partitions of a topic that a member has. */
+export const assignedPartitions = named(
+  "AssignedPartitions",
+  struct({ topic: string(), partitions: list(partitionIndex) }),
+);
+
+const member = named(
+  "GroupMember",
+  struct({
+    memberId: string(),
+    groupInstanceId: nullable(string({ description: "Of a static member (KIP-345)." })),
+    clientId: string(),
+    host: string(),
+    assigned: nullable(
+      list(assignedPartitions, { description: "Null when it is not a consumer group." }),
+    ),
+  }),
+);
+
+const groupPartition = named(
+  "GroupPartition",
+  struct({
+    topic: string(),
+    partition: partitionIndex,
+    committedOffset: nullable(long({ description: "Null when nothing is committed." })),
+    endOffset: nullable(integer({ description: "Null when the leader does not respond." })),
+    lag: nullable(integer({ description: "The number of offsets that are still to be read." })),
+    metadata: string({ description: "The text that was committed with the offset." }),
+    memberId: nullable(string({ description: "The member that reads it now." })),
+  }),
+);
+
+export const listGroups = operation({
+  name: "listGroups",
+  route: "GET /consumer-groups",
+  tag: "Consumer groups",
+  summary: "Lists the groups that the user may describe",
+  description: "A user who may describe the cluster sees all groups.",
+  needs: [],
+  input: {
+    state: optional(
+      string({ description: "Only groups in this state, such as `Stable` or `Empty`.", maxLength: 100 }),
+    ),
+  },
+  output: struct({
+    groups: list(
+      named(
+        "GroupSummary",
+        struct({
+          groupId: string(),
+          state: string(),
+          type: string({ description: "`classic`, or `consumer` (KIP-848)." }),
+          protocolType: string(),
+          coordinator: integer({ description: "The broker that coordinates it." }),
+        }),
+      ),
+      { description: "Sorted by name." },
+    ),
+    unreachable: list(integer(), { description: "Brokers that did not respond; their groups are missing." }),
+  }),
+  async run(cluster, { state }, caller) {
+    const unreachable: number[] = [];
+    const groups = await groupsOf(cluster, {
+      ...(state === undefined ? {} : { states: [state] }),
+      onUnreachable: (brokerId) => unreachable.push(brokerId),
+    });
+    const seesAll = caller.has(ClusterRight.DESCRIBE);
+    return {
+      groups: groups.filter(({ groupId }) => seesAll || caller.has(GroupRight.DESCRIBE, groupId)),
+      unreachable,
+    };
+  },
+});
+
+export const describeGroup = operation({
+  name: "describeGroup",
+  route: "GET /consumer-groups/{group}",
+  tag: "Consumer groups",
+  summary: "Describes a group: members, committed offsets and lag",
+  description: "Topics that the user may not describe are left out.",
+  needs: [GroupRight.DESCRIBE],
+  input: { group: groupId },
+  output: struct({
+    groupId: string(),
+    state: string(),
+    protocolType: string(),
+    protocol: string({ description: "The assignor in use." }),
+    coordinator: integer({ description: "The broker that coordinates it." }),
+    lag: integer({ description: "The sum over all partitions." }),
+    members: list(member),
+    partitions: list(groupPartition),
+    topology: nullable(
+      string({ description: "The operators, topics and stores, if the group is a stream program." }),
+    ),
+  }),
+  waitsFor: "coordinator",
+  async run(cluster, { group }, caller) {
+    const admin = new GroupAdmin(cluster, group);
+    const [description, committed] = await Promise.all([admin.describe(), admin.committed()]);
+    if (description.state === DEAD) {
+      throw new BrokerError(
+        `describe group "${group}"`,
+        ErrorCode.GROUP_ID_NOT_FOUND,
+        "there is no such group",
+      );
+    }
+    const isVisible = ({ topic }: { readonly topic: string }) => caller.has(TopicRight.DESCRIBE, topic);
+    const partitions = (await lagOf(cluster, description, committed)).filter(isVisible);
+    const { members, ...facts } = description;
+    return {
+      ...facts,
+      lag: totalLag(partitions),
+      members: members.map(({ assigned, ...one }) => ({
+        ...one,
+        assigned: assigned &&
+          [...assigned].map(([topic, partitions]) => ({ topic, partitions })).filter(isVisible),
+      })),
+      partitions,
+    };
+  },
+});

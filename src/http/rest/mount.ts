@@ -1,0 +1,59 @@
+/** Makes a REST route of an operation. */
+
+import { type AnyOperation, pathFields } from "../../admin/operation.ts";
+import { type Shape, struct } from "../../admin/schema.ts";
+import type { Cluster } from "../../client/cluster.ts";
+import type { RestContext } from "./context.ts";
+import type { Method, Route } from "./route.ts";
+
+export function mount(operation: AnyOperation): Route {
+  const { name, tag, summary, description, needs, output, aliases = {} } = operation;
+  const [method, path] = operation.route.split(" ") as [Method, string];
+  const input: Shape = operation.input;
+  const inPath = pathFields(operation);
+  const others = Object.fromEntries(Object.entries(input).filter(([field]) => !inPath.includes(field)));
+  const hasBody = method === "POST" || method === "PATCH";
+  const waitsFor = operation.waitsFor ?? (method === "GET" ? "broker" : "controller");
+  return {
+    method,
+    path,
+    needs,
+    operationId: name,
+    tag,
+    summary,
+    ...description !== undefined && { description },
+    params: Object.fromEntries(inPath.map((field) => [field, input[field]])),
+    ...hasBody
+      ? { body: struct(others, { aliases }), isBodyOptional: Object.keys(others).length === 0 }
+      : { query: others },
+    success: successOf(operation),
+    problems: method === "GET" ? [404, 422] : [404, 409, 422],
+    async handle({ params, query, body, sender }, rest) {
+      const given = { ...params, ...query, ...body };
+      const result = await withClient(rest, waitsFor, (cluster) => operation.run(cluster, given, sender));
+      const isDryRun = operation.isDryRun?.(given) ?? false;
+      if (method !== "GET" && !isDryRun) sender.noteChange();
+      return { body: result, ...isDryRun && output !== undefined && { status: 200 } };
+    },
+  };
+}
+
+function successOf({ output, creates, isDryRun }: AnyOperation): Route["success"] {
+  if (output === undefined) return { status: 204, description: "Done." };
+  if (!creates) return { status: 200, description: "The result.", schema: output };
+  return {
+    status: 201,
+    description: "Created.",
+    schema: output,
+    ...isDryRun && { also: { 200: "A dry run." } },
+  };
+}
+
+function withClient<T>(
+  rest: RestContext,
+  waitsFor: NonNullable<AnyOperation["waitsFor"]>,
+  use: (cluster: Cluster) => Promise<T>,
+): Promise<T> {
+  if (waitsFor === "controller") return rest.alone(use);
+  return use(waitsFor === "coordinator" ? rest.grouping : rest.reading);
+}
