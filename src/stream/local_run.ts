@@ -3,7 +3,7 @@
 import { Deque } from "../core/deque.ts";
 import { GlobalTables } from "./global_tables.ts";
 import { copyOfRecord, type SinkRecord, type SourceRecord } from "./records.ts";
-import { type Failure, type LateRecord, Task } from "./task.ts";
+import { type Failure, type LateRecord, type RecordProblem, Task } from "./task.ts";
 import { readersOf, type Topology } from "./topology.ts";
 
 export interface LocalRunOptions {
@@ -13,6 +13,7 @@ export interface LocalRunOptions {
   /** Returns to continue with the next record, or throws to end the run. */
   failed(failure: Failure): void;
   late?(late: LateRecord): void;
+  warn?(problem: RecordProblem): void;
   /** After so many milliseconds without a record, stream time follows the clock. */
   readonly idleTimeoutMs?: number | null;
 }
@@ -42,6 +43,7 @@ export class LocalRun {
       send: (topic: string, record: SinkRecord) => this.#written(topic, record),
       failed: (failure: Failure) => options.failed(failure),
       late: (late: LateRecord) => options.late?.(late),
+      warn: (problem: RecordProblem) => options.warn?.(problem),
     };
     this.#tasks = topology.subtopologies.map((subtopology) =>
       new Task(topology, {

@@ -2,7 +2,6 @@
 
 import { decodeUtf8 } from "../core/bytes.ts";
 import { messageOf, UsageError } from "../core/errors.ts";
-import { isFields, parseExact, plainNumber, WrittenNumber } from "../core/exact_json.ts";
 import { decodeValue } from "../schemas/json_output.ts";
 import type { Schema } from "../schemas/schema.ts";
 import {
@@ -14,7 +13,7 @@ import {
 } from "../schemas/wire_format.ts";
 import { TaskError } from "./task_error.ts";
 import { type AnySerde, jsonSerde, type SchemaChoice } from "./serde.ts";
-import { jsonOf } from "./values.ts";
+import { exactValueOf, jsonOf } from "./values.ts";
 
 /** The registry does not answer now. The instance goes on from its last commit after a while. */
 export class RegistryOutage extends TaskError {
@@ -51,26 +50,6 @@ function blameRegistry(error: unknown): never {
   throw error instanceof TaskError ? error : new TaskError(`schema registry: ${messageOf(error)}`);
 }
 
-/** The value that JSON stands for where there is no registry: an integer that no number can hold is a bigint. */
-function valueOfJson(text: string): unknown {
-  if (!/\d{16}/.test(text)) return JSON.parse(text);
-  const exact = (value: unknown): unknown => {
-    if (Array.isArray(value)) return value.map(exact);
-    if (isFields(value)) {
-      return Object.fromEntries(Object.entries(value).map(([name, one]) => [name, exact(one)]));
-    }
-    const digits = value instanceof WrittenNumber
-      ? value.text
-      : typeof value === "number"
-      ? String(value)
-      : "";
-    return /^-?\d{16,20}$/.test(digits) && !Number.isSafeInteger(Number(digits))
-      ? BigInt(digits)
-      : plainNumber(value);
-  };
-  return exact(parseExact(text));
-}
-
 function schemaSerde({ schemas, part, topic }: Place, choice: SchemaChoice): AnySerde {
   const readers = new Map<SchemaName, Schema>();
   const writers = new Map<string, Encode>();
@@ -104,7 +83,7 @@ function schemaSerde({ schemas, part, topic }: Place, choice: SchemaChoice): Any
       return name === undefined || readers.has(name) ? null : loadReader(registry!, name, from);
     },
     deserialize(bytes, _, headers = []) {
-      if (schemas.registry === null) return valueOfJson(decodeUtf8(bytes, 0, bytes.length));
+      if (schemas.registry === null) return exactValueOf(decodeUtf8(bytes, 0, bytes.length));
       const found = schemaDataOf(part, bytes, headers);
       if (found === null) throw new UsageError(`the ${part} names no schema of the registry`);
       return decodeValue(readers.get(found.schema)!, found.data);

@@ -6,7 +6,7 @@ import { checked } from "./dsl/options.ts";
 import type { KeyForm } from "./key_form.ts";
 import type { Header, SourceRecord } from "./records.ts";
 import { bytesInQuotes, bytesOfText, isTextInQuotes, roomFor, textOfBytes } from "./small_bytes.ts";
-import { jsonOf, storedText, typeOf, valueOfStored } from "./values.ts";
+import { exactValueOf, jsonOf, storedText, typeOf, valueOfStored } from "./values.ts";
 
 /** A serde never gets null, which is a missing key or a tombstone. */
 export interface Serde<T> {
@@ -39,6 +39,8 @@ export interface SchemaChoice {
 /** The types that the names of serdes stand for. */
 export interface NamedTypes {
   readonly json: unknown;
+  /** JSON whose integers from 2^53 on are read as `bigint`. */
+  readonly "json-bigint": unknown;
   readonly text: string;
   readonly bytes: Uint8Array;
   /** 8 bytes, as Java's `Double`. */
@@ -107,6 +109,12 @@ export const jsonSerde: Serde<unknown> = {
     isTextInQuotes(bytes) ? decodeUtf8(bytes, 1, bytes.length - 1) : JSON.parse(textOfBytes(bytes)),
 };
 
+const bigintJsonSerde: Serde<unknown> = {
+  serialize: jsonSerde.serialize,
+  deserialize: (bytes) => exactValueOf(textOfBytes(bytes)),
+  inner: jsonSerde,
+};
+
 /** JSON for stores and internal topics, from which values of other types come back as they were, too. */
 export const storedSerde: Serde<unknown> = {
   serialize: (value) =>
@@ -146,6 +154,7 @@ export function schema<T = unknown>(choice: SchemaChoice = {}): Serde<T> {
 
 const named: { readonly [Name in SerdeName]: Serde<NamedTypes[Name]> } = {
   json: jsonSerde,
+  "json-bigint": bigintJsonSerde,
   text: textSerde,
   bytes: {
     serialize: (value) => wanted(value, "bytes", isBytes(value)),
@@ -241,5 +250,5 @@ export function partitionKeyOf(serde: AnySerde, key: unknown, topic: string): Ui
 
 /** The serde for values that a program derives from values of `serde`. */
 export function serdeAfter(serde: AnySerde): AnySerde {
-  return serde === jsonSerde ? jsonSerde : plainSerde;
+  return serde === jsonSerde || serde === bigintJsonSerde ? serde : plainSerde;
 }

@@ -40,6 +40,8 @@ export interface TaskHost {
   failed(failure: Failure): void;
   /** Takes a record that came after its window had closed, or after a join or a history had moved on. */
   late?(late: LateRecord): void;
+  /** Takes a record with a problem that does not fail it. */
+  warn?(problem: RecordProblem): void;
   /** Throws when a topic would refuse a record, so that this is the failure of the record that it was made of. */
   check?(topic: string, record: SinkRecord): void;
   /** How long the host waits for an asynchronous step, in milliseconds. */
@@ -55,6 +57,13 @@ export interface LateRecord {
   readonly store: string;
   /** The stream time of that operator. */
   readonly timeMs: number;
+}
+
+export interface RecordProblem {
+  readonly topic: string;
+  readonly record: SourceRecord;
+  /** A text of record_problems.ts. */
+  readonly problem: string;
 }
 
 export interface TaskOptions {
@@ -268,6 +277,10 @@ export class Task implements TaskParts {
   late(store: string, timeMs: number): void {
     if (!this.#isLate) this.#host.late?.({ topic: this.sourceTopic, record: this.source, store, timeMs });
     this.#isLate = true;
+  }
+
+  warn(problem: string): void {
+    this.#host.warn?.({ topic: this.sourceTopic, record: this.source, problem });
   }
 
   keyFor(topic: string, serde: AnySerde): (key: unknown) => unknown {

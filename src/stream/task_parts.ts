@@ -33,6 +33,8 @@ export interface TaskParts {
   see(timestamp: number): void;
   /** Reports that the operator with a store leaves the current record out, because its time is `timeMs` already. */
   late(store: string, timeMs: number): void;
+  /** Reports a problem of record_problems.ts for the current record. */
+  warn(problem: string): void;
   /** Returns what gives a key the form in which it is written to a topic. */
   keyFor(topic: string, serde: AnySerde): (key: unknown) => unknown;
   /** Starts the timeout of an asynchronous step: `timeoutMs`, or the host's if that is shorter. */

@@ -41,6 +41,8 @@ export interface TestOptions {
 export interface StreamTest {
   /** How many records have come too late for a window, a join or a history. */
   readonly lateRecords: number;
+  /** The different warnings so far, as of a null key or a rounded integer. */
+  readonly warnings: readonly string[];
   /** Gives a record to the program; resolves when it has been processed, and rejects when the program fails. */
   send(topic: string, record: TestInput): Promise<void>;
   /** Sets the clock forward, and calls the timers that are due. */
@@ -59,10 +61,12 @@ export async function testStream(declare: () => unknown, options: TestOptions = 
   const program = await declared(declare);
   const topology = topologyOf(program, applicationId);
   let lateCount = 0;
+  const warnings: string[] = [];
   const written = new Map<string, SinkRecord[]>();
   const run = new LocalRun(topology, {
     idleTimeoutMs: idleTimeout === undefined ? null : msOf(idleTimeout, "idleTimeout"),
     late: () => void lateCount++,
+    warn: ({ problem }) => void (warnings.includes(problem) || warnings.push(problem)),
     wallMs: options.startMs ?? 0,
     written: (topic, record) => addTo(written, topic, record),
     failed: ({ error }) => {
@@ -74,6 +78,7 @@ export async function testStream(declare: () => unknown, options: TestOptions = 
     throw new UsageError(`the program does not use the topic "${topic}"`);
   };
   return {
+    warnings,
     get lateRecords() {
       return lateCount;
     },

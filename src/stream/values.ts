@@ -5,6 +5,7 @@
 
 import { Buffer } from "node:buffer";
 import { UsageError } from "../core/errors.ts";
+import { isFields as isJsonObject, parseExact, plainNumber, WrittenNumber } from "../core/exact_json.ts";
 import { refusePromise } from "./promises.ts";
 
 /** Begins the text of a value with types. No JSON begins so. */
@@ -93,6 +94,26 @@ export function storedText(value: unknown): string {
 
 export function valueOfStored(text: string): unknown {
   return text.startsWith(TYPED) ? untyped(JSON.parse(text.slice(TYPED.length))) : JSON.parse(text);
+}
+
+/** Parses JSON. An integer that no number can hold is a bigint. */
+export function exactValueOf(text: string): unknown {
+  if (!/\d{16}/.test(text)) return JSON.parse(text);
+  const exact = (value: unknown): unknown => {
+    if (Array.isArray(value)) return value.map(exact);
+    if (isJsonObject(value)) {
+      return Object.fromEntries(Object.entries(value).map(([name, one]) => [name, exact(one)]));
+    }
+    const digits = value instanceof WrittenNumber
+      ? value.text
+      : typeof value === "number"
+      ? String(value)
+      : "";
+    return /^-?\d{16,}$/.test(digits) && !Number.isSafeInteger(Number(digits))
+      ? BigInt(digits)
+      : plainNumber(value);
+  };
+  return exact(parseExact(text));
 }
 
 /** Undefined for what JSON leaves out of objects. */

@@ -4,7 +4,14 @@ import assert from "node:assert/strict";
 import { bootstrapOf, startBroker, temporaryDirectory } from "../harness/broker.ts";
 import { clientOf } from "../harness/client.ts";
 import { eventually } from "../harness/eventually.ts";
-import { APPLICATION, ARCHIVE, BROKER_WORDS, produceRound, PROGRAM, resultsOf } from "../harness/first_streams.ts";
+import {
+  APPLICATION,
+  ARCHIVE,
+  BROKER_WORDS,
+  produceRound,
+  PROGRAM,
+  resultsOf,
+} from "../harness/first_streams.ts";
 import { spawnCommand } from "../harness/sluice_command.ts";
 
 Deno.test("every kind of store of the first release gives the results that this release gave", async () => {
@@ -23,7 +30,10 @@ Deno.test("every kind of store of the first release gives the results that this 
   const program = spawnCommand(["stream", "run", PROGRAM, ...flags, "--state-dir", `${folder}/state`]);
   const output = program.output();
   try {
-    await Promise.race([output, eventually(async () => assert.deepEqual(await resultsOf(cluster), expected))]);
+    await Promise.race([
+      output,
+      eventually(async () => assert.deepEqual(await resultsOf(cluster), expected)),
+    ]);
   } finally {
     await program[Symbol.asyncDispose]();
   }

@@ -1,7 +1,7 @@
 /** Stores and positions that no longer belong together are refused or named: counts are never wrong in silence. */
 
 import assert from "node:assert/strict";
-import { createTopics, deleteTopics } from "../../src/client/admin/topics.ts";
+import { createTopics, deleteTopics, trimPartitions } from "../../src/client/admin/topics.ts";
 import type { Cluster } from "../../src/client/cluster.ts";
 import { GroupAdmin } from "../../src/client/group/group_admin.ts";
 import { type Logger, silentLogger } from "../../src/core/logger.ts";
@@ -106,4 +106,38 @@ Deno.test("an empty changelog that was created beforehand is used, with a warnin
   const app = await counting(cluster, id);
   await app.counts([1]);
   assert.deepEqual(app.warnings, [`retention may delete rows of a store from its changelog "${name}"`]);
+});
+
+Deno.test("a trimmed changelog is refused until its loss is accepted", async () => {
+  using cluster = clientOf([shared.address]);
+  const id = freshTopic("trimmed");
+  const topic = `${id}-n-changelog`;
+  await createTopics(cluster, [{ name: topic, partitions: 1, replicationFactor: -1, configs: [] }]);
+  await cluster.topic(topic, { allowAutoCreate: true });
+  const app = await counting(cluster, id);
+  await app.counts([1]);
+  await trimPartitions(cluster, [{ topic, partition: 0, offset: -1 }]);
+  await app.refuses(/records were deleted from changelog .*-n-changelog-0 before offset/);
+  await app.counts([1, 1], { isAccepted: true });
+  assert.match(app.warnings.join(), /store "n" may lack rows/);
+  await app.counts([1, 1, 2]);
+});
+
+Deno.test("records with a null key are counted in warnings: the first, the tenth and the last", async () => {
+  using cluster = clientOf([shared.address]);
+  const id = freshTopic("keyless");
+  await createStreamTopics(cluster, { [`${id}-in`]: 1, [`${id}-out`]: 1 });
+  await store(cluster, `${id}-in`, [...Array(12).fill([null, "1"]), ["a", "1"]]);
+  const counts: unknown[] = [];
+  const warn: Logger["warn"] = (text, fields) =>
+    void (/null key/.test(text) && counts.push(fields?.["count"]));
+  const logger: Logger = { ...silentLogger, warn, with: () => logger };
+  const declare = () => stream(`${id}-in`).groupByKey().count().to(`${id}-out`);
+  {
+    await using _ = await startInstance([shared.address], id, declare, { logger });
+    await eventually(async () =>
+      assert.deepEqual(await committedRecords(cluster, `${id}-out`), [["a", "1"]])
+    );
+  }
+  assert.deepEqual(counts, [1, 10, 12]);
 });

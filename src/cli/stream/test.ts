@@ -116,7 +116,7 @@ async function run(options: Options, context: CliContext): Promise<number> {
   const printRecord = recordPrinter({ format: options.format, nullMarker: "" });
   const output = new ByteWriter();
   const problems: unknown[] = [];
-  const late: string[] = [];
+  const warnings: string[] = [];
   const printed = new PrintedValues(options, context);
   const offsets = new Map<string, number>();
   const program = new LocalRun(topology, {
@@ -128,7 +128,8 @@ async function run(options: Options, context: CliContext): Promise<number> {
       printRecord(output, { offset, ...record }, { topic, partition: 0 });
     },
     failed: ({ error }) => void problems.push(error),
-    late: (record) => void late.push(lateReason(record)),
+    late: (record) => void warnings.push(`the record is ${lateReason(record)}`),
+    warn: ({ problem }) => void warnings.push(problem),
     idleTimeoutMs: options.idleTimeout ?? null,
   });
 
@@ -138,7 +139,7 @@ async function run(options: Options, context: CliContext): Promise<number> {
     await act().catch((error) => problems.push(error));
     await context.process.stdout.write(output.toBytes());
     output.reset();
-    for (const reason of late.splice(0)) await sayLine(context, `${what}: the record is ${reason}`);
+    for (const warning of new Set(warnings.splice(0))) await sayLine(context, `${what}: ${warning}`);
     hasFailed ||= problems.length > 0;
     for (const problem of problems.splice(0)) {
       await complain(context, `${what}: ${messageOf(problem)}`);

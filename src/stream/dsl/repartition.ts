@@ -2,7 +2,7 @@
 
 import type { TopicName } from "../node.ts";
 import { type AnySerde, innerKeyOf, innerOf } from "../serde.ts";
-import { filtering } from "../steps/stateless.ts";
+import { keyed } from "../steps/stateless.ts";
 import { type Partitioner, reading, writing } from "../steps/topics.ts";
 import type { StreamParts } from "./parts.ts";
 
@@ -28,9 +28,7 @@ export function repartition(former: StreamParts, options: RepartitionOptions): S
     keySerde: innerKeyOf(options.keySerde),
     valueSerde: innerOf(options.valueSerde),
   };
-  const withKey = options.keepsNullKeys === true
-    ? former.node
-    : program.add([former.node], { make: filtering((_, key) => key !== null, true) });
+  const withKey = options.keepsNullKeys === true ? former.node : program.add([former.node], { make: keyed });
   program.add([withKey], { sink: topic, make: writing(topic, { ...serdes, partitioner }) });
   const node = program.add([], { source: topic, make: reading(serdes) });
   return {

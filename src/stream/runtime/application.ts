@@ -11,7 +11,7 @@ import { UsageError } from "../../core/errors.ts";
 import { ErrorCode } from "../../protocol/error_codes.ts";
 import { type KnownStore, knownStores, storeChanges } from "../store_changes.ts";
 import { internalTopics, type Topology } from "../topology.ts";
-import { hasLostGroup, hasPositions, lostTopics, warnOfRetention } from "./state_checks.ts";
+import { hasLostGroup, hasPositions, lostTopics, trimmedStarts, warnOfRetention } from "./state_checks.ts";
 
 const KEY = "application";
 
@@ -22,6 +22,8 @@ export interface Remembered {
   /** All internal topics that it has ever had. */
   readonly topics: readonly string[];
   readonly sortsKeys: boolean;
+  /** The start offsets of trimmed changelogs whose loss was accepted, by partition. */
+  readonly trimmed: Readonly<Record<string, number>>;
 }
 
 /** Null when the application has no such record. Throws {@link UsageError} for a record that is not ours. */
@@ -43,10 +45,10 @@ export async function readApplication(cluster: Cluster, applicationId: string): 
 
 function parsed(text: string, topic: string): Remembered {
   try {
-    const { stores, topics, sortsKeys } = JSON.parse(text) as Remembered;
+    const { stores, topics, sortsKeys, trimmed = {} } = JSON.parse(text) as Remembered;
     const isValid = typeof sortsKeys === "boolean" && topics.every((one) => typeof one === "string") &&
       stores.every(({ name }) => typeof name === "string");
-    if (isValid) return { stores, topics, sortsKeys };
+    if (isValid) return { stores, topics, sortsKeys, trimmed: { ...trimmed } };
   } catch {
     // Refused below.
   }
@@ -95,9 +97,14 @@ export class Application {
     try {
       const former = await readApplication(this.#cluster, applicationId);
       for (const topic of existing) if (!former?.topics.includes(topic)) await this.#checkOwner(topic);
-      await this.#checkChangelogs(existing);
+      const trimmed = await this.#checkChangelogs(existing, former);
       const sortsKeys = keyForm.isSorted = former?.sortsKeys ?? existing.length === 0;
-      const next = { stores, topics: [...new Set([...former?.topics ?? [], ...internal])], sortsKeys };
+      const next = {
+        stores,
+        topics: [...new Set([...former?.topics ?? [], ...internal])],
+        sortsKeys,
+        trimmed,
+      };
       if (former !== null) {
         this.#compare(former, stores);
         const isNew = (topic: string) =>
@@ -161,16 +168,31 @@ export class Application {
     }
   }
 
-  async #checkChangelogs(existing: readonly string[]): Promise<void> {
+  /** Resolves with the starts of the trimmed ones. */
+  async #checkChangelogs(
+    existing: readonly string[],
+    former: Remembered | null,
+  ): Promise<Remembered["trimmed"]> {
     const { applicationId, subtopologies } = this.#topology;
     const changelogs = subtopologies.flatMap(({ stores }) => stores).map(({ changelog }) => changelog)
       .filter(({ topic }) => existing.includes(topic));
     await warnOfRetention(this.#cluster, changelogs);
-    if (!await hasLostGroup(this.#cluster, applicationId, changelogs.map(({ topic }) => topic))) return;
-    this.#refuse(
-      `group "${applicationId}" was deleted or its offsets have expired, but the stores have state, ` +
-        'so records may count twice; "sluice group import" restores exported offsets',
-    );
+    const trimmed = await trimmedStarts(this.#cluster, changelogs);
+    const losses = Object.entries(trimmed).filter(([place, start]) => start !== former?.trimmed[place]);
+    if (losses.length > 0) {
+      this.#refuse(
+        `records were deleted from changelog ${
+          losses.map(([place, start]) => `${place} before offset ${start}`).join(", ")
+        }, so a store that is restored from it may lack rows`,
+      );
+    }
+    if (await hasLostGroup(this.#cluster, applicationId, changelogs.map(({ topic }) => topic))) {
+      this.#refuse(
+        `group "${applicationId}" was deleted or its offsets have expired, but the stores have state, ` +
+          'so records may count twice; "sluice group import" restores exported offsets',
+      );
+    }
+    return trimmed;
   }
 
   #refuse(problem: string): void {

@@ -16,6 +16,7 @@ import { Application } from "./application.ts";
 import { StuckError } from "./failures.ts";
 import { prepareTopics } from "./internal_topics.ts";
 import { LateRecords } from "./late_records.ts";
+import { ProblemCounts } from "./problem_counts.ts";
 import { defaultStreamOptions, type StreamOptions } from "./options.ts";
 import { taskCount } from "./partition_counts.ts";
 import { hasPatterns, withMatchingTopics } from "./patterns.ts";
@@ -44,6 +45,7 @@ export class StreamInstance {
   readonly #clusters: StreamClusters;
   readonly #options: StreamOptions;
   readonly #late: LateRecords;
+  readonly #problems: ProblemCounts;
   #application: Application | null = null;
   #queries: QueryServer | null = null;
   #hasPreparedQueries = false;
@@ -59,6 +61,7 @@ export class StreamInstance {
     this.#clusters = { reads: new Cluster(cluster.options), writes: cluster };
     this.#options = { ...defaultStreamOptions, ...options };
     this.#late = new LateRecords(cluster.options, this.#options.lateTopic);
+    this.#problems = new ProblemCounts(cluster.options.logger);
   }
 
   /** How many records have come too late since the start. */
@@ -90,6 +93,7 @@ export class StreamInstance {
       }
     } finally {
       this.#late.tell({ isLast: true });
+      this.#problems.flush();
       this.#queries?.close();
       this.#clusters.reads.close();
     }
@@ -139,6 +143,7 @@ export class StreamInstance {
     const session = this.#session = await Session.open(this.#clusters, { ...this.#options, topology }, {
       limits: await this.#readLimits(),
       late: this.#late,
+      problems: this.#problems,
       onAssigned: () => application.onRunning(),
     });
     this.#setUpkeep(session, topology);

@@ -45,7 +45,7 @@ export function fetchPiece(cluster: Cluster, place: TopicPartition, offset: numb
 async function restoreStore(
   cluster: Cluster,
   local: Restored,
-  { name, changelog: { topic } }: StoreDescription,
+  { name, changelog: { topic, retentionMs } }: StoreDescription,
   { partition, isWanted }: RestoreOptions,
 ): Promise<number> {
   const place = { topic, partition };
@@ -61,6 +61,12 @@ async function restoreStore(
       ErrorCode.OFFSET_OUT_OF_RANGE,
       `it ends at ${end}, so the standby copy has records that were lost`,
     );
+  }
+  // The check at the start of the program does not see a later trim.
+  if (start > 0 && retentionMs === null && !local.positions.has(topic)) {
+    cluster.options.logger.warn(`store "${name}" may lack rows`, {
+      reason: `records were deleted from changelog ${topic}-${partition} before offset ${start}`,
+    });
   }
   local.positions.set(topic, start);
   let count = 0;

@@ -19,6 +19,7 @@ import { Commits } from "./commits.ts";
 import { RecordFailure, withRecords } from "./failures.ts";
 import { GlobalReader } from "./global_reader.ts";
 import type { LateRecords } from "./late_records.ts";
+import type { ProblemCounts } from "./problem_counts.ts";
 import type { StreamOptions } from "./options.ts";
 import { Outbox } from "./outbox.ts";
 import { Partitioners } from "./partitioners.ts";
@@ -67,6 +68,7 @@ export interface StreamClusters {
 export interface SessionParts {
   readonly limits: TopicLimits;
   readonly late: LateRecords;
+  readonly problems: ProblemCounts;
   /** Called when the group has given the session its tasks. */
   readonly onAssigned: () => Promise<void>;
 }
@@ -128,6 +130,7 @@ export class Session {
       consumer: parts.consumer,
       state,
       late: parts.late,
+      problems: parts.problems,
       stepTimeoutMs: Math.floor(STEP_SHARE * parts.writer.timeoutMs),
       standbys: this.#standbys,
       globals: this.#globals,

@@ -74,3 +74,18 @@ export async function warnOfRetention(cluster: Cluster, changelogs: readonly Cha
     });
   }
 }
+
+/** The start offsets above 0 of changelogs whose stores keep rows forever, by partition. Compaction never moves them. */
+export async function trimmedStarts(
+  cluster: Cluster,
+  changelogs: readonly Changelog[],
+): Promise<Record<string, number>> {
+  const places = changelogs.filter(({ retentionMs }) => retentionMs === null).flatMap(({ topic }) =>
+    cluster.known(topic)?.partitions.map(({ index }) => ({ topic, partition: index })) ?? []
+  );
+  const starts = places.length === 0 ? [] : await findOffsets(cluster, places, { timestamp: EARLIEST });
+  return Object.fromEntries(
+    places.map(({ topic, partition }, at) => [`${topic}-${partition}`, starts[at]!] as const)
+      .filter(([, start]) => start > 0),
+  );
+}

@@ -13,6 +13,7 @@ import type { Subtopology } from "../topology.ts";
 import { deadLetter, RecordFailure } from "./failures.ts";
 import { Input } from "./input.ts";
 import { lateReason, type LateRecords } from "./late_records.ts";
+import type { ProblemCounts } from "./problem_counts.ts";
 import { LocalState, type StateParts } from "./local_state.ts";
 import type { StreamOptions } from "./options.ts";
 import type { Outbox } from "./outbox.ts";
@@ -30,6 +31,7 @@ interface TasksParts {
   readonly globals: GlobalTables;
   readonly state: StateParts;
   readonly late: LateRecords;
+  readonly problems: ProblemCounts;
   /** How long an asynchronous step may take, in milliseconds. */
   readonly stepTimeoutMs: number;
   /** Null without standby copies. */
@@ -195,6 +197,7 @@ export class Tasks {
         check: (topic, record) => state.limits.check(topic, record),
         failed: (failure) => this.#onFailure(failure, partition),
         late: (late) => this.#onLate(late, partition),
+        warn: (problem) => this.#parts.problems.add(problem, partition),
         after: (delayMs, act) => timers.after(delayMs, act),
         stepTimeoutMs,
       },

@@ -4,7 +4,9 @@ import { UsageError } from "../../core/errors.ts";
 import { isSameList } from "../../core/lists.ts";
 import { changeStep } from "../dsl/parts.ts";
 import type { MakeStep } from "../node.ts";
+import { NO_AGGREGATE, NULL_KEY } from "../record_problems.ts";
 import type { AnySerde } from "../serde.ts";
+import type { TaskParts } from "../task_parts.ts";
 import { checkedPair } from "./pairs.ts";
 import { madeBefore, passMade, type TableState } from "./tables.ts";
 
@@ -29,21 +31,31 @@ export function checkedInitializer<A>(initializer: () => A): () => A {
   throw new UsageError("aggregate: wanted a function that makes the first value, such as () => 0");
 }
 
-/** Returns the new value for a record and the value so far, which is null at first. */
-export function added({ initial, add }: Aggregation, former: unknown, value: unknown, key: unknown): unknown {
-  if (former !== null) return add(former, value, key) ?? null;
-  return initial === null ? value : add(initial(), value, key) ?? null;
+/** The result of an aggregator, subtractor or merger. Undefined most likely comes from a missing `return`. */
+export function checkedAggregate(task: TaskParts, result: unknown): unknown {
+  if (result === undefined) task.warn(NO_AGGREGATE);
+  return result ?? null;
+}
+
+/** Returns a function that makes the new value from the value so far, which is null at first, and a record. */
+export function adderOf(task: TaskParts, { initial, add }: Aggregation): Adder {
+  return (former, value, key) => {
+    if (former !== null) return checkedAggregate(task, add(former, value, key));
+    return initial === null ? value : checkedAggregate(task, add(initial(), value, key));
+  };
 }
 
 /** Aggregates the records of a stream. Records without a key or a value are ignored. */
 export const aggregating = (state: TableState, aggregation: Aggregation): MakeStep => (task, next) => {
   const rows = task.store(state.store!);
+  const added = adderOf(task, aggregation);
   return (key, value, recordTimestamp, headers) => {
-    if (key === null || value === null) return;
+    if (key === null) return task.warn(NULL_KEY);
+    if (value === null) return;
     const former = rows.get(key);
     const previous = former === null ? null : former.value;
     const timestamp = former === null ? recordTimestamp : Math.max(recordTimestamp, former.timestamp);
-    const aggregate = added(aggregation, previous, value, key);
+    const aggregate = added(previous, value, key);
     rows.put(key, aggregate, timestamp);
     next(key, { next: aggregate, previous: state.sendsPrevious ? previous : null }, timestamp, headers);
   };
@@ -58,6 +70,7 @@ export interface TableAggregation extends Aggregation {
 export const aggregatingRows =
   (state: TableState, aggregation: TableAggregation): MakeStep => (task, next) => {
     const rows = task.store(state.store!);
+    const added = adderOf(task, aggregation);
     return changeStep((key, change, recordTimestamp, headers) => {
       if (key === null) return;
       const former = rows.get(key);
@@ -65,9 +78,9 @@ export const aggregatingRows =
       const timestamp = former === null ? recordTimestamp : Math.max(recordTimestamp, former.timestamp);
       let aggregate = previous;
       if (change.previous !== null && aggregate !== null) {
-        aggregate = aggregation.subtract(aggregate, change.previous, key) ?? null;
+        aggregate = checkedAggregate(task, aggregation.subtract(aggregate, change.previous, key));
       }
-      if (change.next !== null) aggregate = added(aggregation, aggregate, change.next, key);
+      if (change.next !== null) aggregate = added(aggregate, change.next, key);
       rows.put(key, aggregate, timestamp);
       next(key, { next: aggregate, previous: state.sendsPrevious ? previous : null }, timestamp, headers);
     });
@@ -86,15 +99,16 @@ export const regrouping = (
 ): MakeStep =>
 (task, next) => {
   const each = task.guarded(next);
-  const selected = (value: unknown, key: unknown) => {
+  const selected = (value: unknown, key: unknown, { isNew = false } = {}) => {
     const made = value === null ? null : select(value, key);
     const pair = made === null ? null : checkedPair(made, "groupBy");
+    if (isNew && pair !== null && (pair[0] ?? null) === null) task.warn(NULL_KEY);
     return pair === null || (pair[0] ?? null) === null || (pair[1] ?? null) === null ? null : pair;
   };
   return changeStep((key, change, timestamp, headers) => {
     if (change.isLate) return;
     const previous = madeBefore(() => selected(change.previous, key));
-    passMade(() => selected(change.next, key), (now) => {
+    passMade(() => selected(change.next, key, { isNew: true }), (now) => {
       if (previous !== null && now !== null && isSameKey(previous[0], now[0], keySerde)) {
         return each(now[0], { next: now[1], previous: previous[1] }, timestamp, headers);
       }

@@ -2,8 +2,9 @@
 
 import type { SessionWindows } from "../dsl/windows.ts";
 import type { MakeStep } from "../node.ts";
+import { NULL_KEY } from "../record_problems.ts";
 import type { TimeRow } from "../stores/time_store.ts";
-import { added, type Aggregation } from "./aggregates.ts";
+import { adderOf, type Aggregation, checkedAggregate } from "./aggregates.ts";
 import { openWindows, type WindowState } from "./open_windows.ts";
 
 export interface SessionAggregation extends Aggregation {
@@ -24,9 +25,10 @@ export const aggregatingSessions = (
     isTimedByEnd: true,
     next,
   });
+  const added = adderOf(task, aggregation);
   if (onClose) observed.onAdvance = () => close(observed.ms - graceMs - gapMs, []);
   return (key, value, timestamp, headers) => {
-    if (key === null) return;
+    if (key === null) return task.warn(NULL_KEY);
     observed.see(timestamp);
     const closedMs = observed.ms - graceMs - gapMs;
     if (onClose) close(closedMs, headers);
@@ -39,7 +41,7 @@ export const aggregatingSessions = (
       merged.push(session);
       aggregate = aggregate === null
         ? session.value
-        : aggregation.merge(aggregate, session.value, key) ?? null;
+        : checkedAggregate(task, aggregation.merge(aggregate, session.value, key));
       start = Math.min(start, session.second);
       end = Math.max(end, session.time);
     }
@@ -51,7 +53,7 @@ export const aggregatingSessions = (
         const change = { next: null, previous: state.sendsPrevious ? session.value : null };
         each({ key, start: session.second, end: session.time }, change, session.time, headers);
       }
-      aggregate = added(aggregation, aggregate, value, key);
+      aggregate = added(aggregate, value, key);
       const previous = state.sendsPrevious ? rows.get(key, end, start)?.value ?? null : null;
       rows.put(key, { time: end, second: start, value: aggregate, timestamp });
       if (!onClose) each({ key, start, end }, { next: aggregate, previous }, end, headers);

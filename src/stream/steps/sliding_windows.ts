@@ -6,10 +6,11 @@
 
 import type { SlidingWindows } from "../dsl/windows.ts";
 import type { MakeStep } from "../node.ts";
+import { NULL_KEY } from "../record_problems.ts";
 import type { Header } from "../records.ts";
 import type { Timed } from "../stores/cell.ts";
 import type { TimeStore } from "../stores/time_store.ts";
-import { added, type Aggregation } from "./aggregates.ts";
+import { adderOf, type Aggregation } from "./aggregates.ts";
 import { openWindows, type WindowState } from "./open_windows.ts";
 
 interface Incoming {
@@ -86,6 +87,7 @@ export const aggregatingSlidingWindows = (
     isTimedByEnd: false,
     next,
   });
+  const added = adderOf(task, aggregation);
   const writer: Writer = {
     rows,
     differenceMs,
@@ -97,7 +99,7 @@ export const aggregatingSlidingWindows = (
     },
     add(record, start, former) {
       if (start + differenceMs < observed.ms - graceMs) return;
-      const value = added(aggregation, former.value, record.value, record.key);
+      const value = added(former.value, record.value, record.key);
       const timestamp = former.value === null
         ? record.timestamp
         : Math.max(record.timestamp, former.timestamp);
@@ -107,7 +109,8 @@ export const aggregatingSlidingWindows = (
 
   if (onClose) observed.onAdvance = () => close(observed.ms - graceMs, []);
   return (key, value, timestamp, headers) => {
-    if (key === null || value === null) return;
+    if (key === null) return task.warn(NULL_KEY);
+    if (value === null) return;
     observed.see(timestamp);
     const closedMs = observed.ms - graceMs;
     if (timestamp + differenceMs < closedMs) return late();

@@ -1,6 +1,7 @@
 /** Steps that look at one record at a time. */
 
 import type { MakeStep } from "../node.ts";
+import { NULL_KEY } from "../record_problems.ts";
 import { settled } from "../promises.ts";
 import { checkedPair } from "./pairs.ts";
 
@@ -82,3 +83,7 @@ export const splitting = (predicates: readonly (Code<boolean> | null)[]): MakeSt
 
 /** A place in the graph that does nothing. */
 export const passing: MakeStep = (_, next) => next;
+
+/** Drops the records that have no key. */
+export const keyed: MakeStep = (task, next) => (key, value, timestamp, headers) =>
+  key === null ? task.warn(NULL_KEY) : next(key, value, timestamp, headers);

@@ -1,6 +1,7 @@
 /** Joins two streams: records of the same key, when they are near enough in time. */
 
 import type { MakeStep, Step } from "../node.ts";
+import { NULL_KEY } from "../record_problems.ts";
 import { settled } from "../promises.ts";
 import type { StoreSpec } from "../stores/store.ts";
 import type { TimeRow, TimeStore } from "../stores/time_store.ts";
@@ -122,8 +123,8 @@ export const joiningStreams = (join: StreamJoin, side: JoinSide): MakeStep => (t
     observed.see(timestamp);
     if (value === null) return;
     if (key === null) {
-      if (ownUnmatched !== null) each(key, pairOf(side, value, null), timestamp, headers);
-      return;
+      if (ownUnmatched === null) return task.warn(NULL_KEY);
+      return each(key, pairOf(side, value, null), timestamp, headers);
     }
     const isKept = own.append(key, timestamp, value);
     if (!isKept || timestamp + side.afterMs + join.graceMs < observed.ms) {

@@ -2,6 +2,7 @@
 
 import { changeStep, type View } from "../dsl/parts.ts";
 import type { MakeStep } from "../node.ts";
+import { NULL_KEY } from "../record_problems.ts";
 import { settled } from "../promises.ts";
 import type { Timed } from "../stores/cell.ts";
 import type { Joiner } from "./stream_joins.ts";
@@ -24,6 +25,7 @@ export const joiningRows =
       const row = rowKey === null ? null : look(rowKey, timestamp);
       if (row !== null) next(key, settled(join(value, row.value, key), "join") ?? null, timestamp, headers);
       else if (isLeft) next(key, settled(join(value, null, key), "leftJoin") ?? null, timestamp, headers);
+      else if (key === null && rowKey === null) task.warn(NULL_KEY);
     };
   };
 

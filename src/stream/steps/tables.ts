@@ -3,6 +3,7 @@
 import type { View } from "../dsl/parts.ts";
 import { changeStep } from "../dsl/parts.ts";
 import type { Change, MakeStep } from "../node.ts";
+import { NULL_KEY } from "../record_problems.ts";
 import { settled } from "../promises.ts";
 import type { Header } from "../records.ts";
 import type { KeyValueStore } from "../stores/key_value_store.ts";
@@ -33,7 +34,7 @@ export const storeView = (store: TableStore): View => ({
 export const keeping = (state: TableState): MakeStep => (task, next) => {
   const rows = state.store && task.store(state.store);
   return (key, value, timestamp, headers) => {
-    if (key === null) return;
+    if (key === null) return task.warn(NULL_KEY);
     const previous = state.sendsPrevious ? rows?.get(key)?.value ?? null : null;
     rows?.put(key, value, timestamp);
     next(key, { next: value, previous }, timestamp, headers);
@@ -44,7 +45,7 @@ export const keeping = (state: TableState): MakeStep => (task, next) => {
 export const keepingVersions = (state: TableState): MakeStep => (task, next) => {
   const rows = task.store(state.store!) as Versions;
   return (key, value, timestamp, headers) => {
-    if (key === null) return;
+    if (key === null) return task.warn(NULL_KEY);
     const previous = state.sendsPrevious ? rows.get(key)?.value ?? null : null;
     const placed = rows.put(key, value, timestamp);
     if (placed === "expired") task.late(state.store!.name, task.streamTimeMs);

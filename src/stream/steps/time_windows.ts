@@ -2,7 +2,8 @@
 
 import type { TimeWindows } from "../dsl/windows.ts";
 import type { MakeStep } from "../node.ts";
-import { added, type Aggregation } from "./aggregates.ts";
+import { NULL_KEY } from "../record_problems.ts";
+import { adderOf, type Aggregation } from "./aggregates.ts";
 import { openWindows, type WindowState } from "./open_windows.ts";
 
 export const aggregatingWindows = (
@@ -17,9 +18,10 @@ export const aggregatingWindows = (
     isTimedByEnd: false,
     next,
   });
+  const added = adderOf(task, aggregation);
   if (onClose) observed.onAdvance = () => close(observed.ms - graceMs, []);
   return (key, value, recordTimestamp, headers) => {
-    if (key === null) return;
+    if (key === null) return task.warn(NULL_KEY);
     observed.see(recordTimestamp);
     const closedMs = observed.ms - graceMs;
     const first = Math.max(0, recordTimestamp - startMs - sizeMs + advanceMs);
@@ -31,7 +33,7 @@ export const aggregatingWindows = (
       const former = rows.get(key, start);
       const previous = former === null ? null : former.value;
       const timestamp = former === null ? recordTimestamp : Math.max(recordTimestamp, former.timestamp);
-      const aggregate = added(aggregation, previous, value, key);
+      const aggregate = added(previous, value, key);
       rows.put(key, { time: start, value: aggregate, timestamp });
       if (onClose) continue;
       const change = { next: aggregate, previous: state.sendsPrevious ? previous : null };

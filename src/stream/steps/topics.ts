@@ -4,7 +4,10 @@ import { UsageError } from "../../core/errors.ts";
 import { topicNameProblem } from "../../core/topic_names.ts";
 import { SCHEMA_HEADERS } from "../../schemas/wire_format.ts";
 import type { MakeStep, Step, TopicName } from "../node.ts";
-import { missingFor, type Serdes } from "../serde.ts";
+import { lossCheckOf } from "../record_problems.ts";
+import type { Header } from "../records.ts";
+import { type AnySerde, missingFor, type Serdes } from "../serde.ts";
+import type { TaskParts } from "../task_parts.ts";
 import { typeOf } from "../values.ts";
 import { whenReady } from "./when_ready.ts";
 
@@ -28,15 +31,24 @@ function checkedTime(time: unknown): number {
   );
 }
 
+/** Reads a key or value of the current record, and warns when the serde loses a part of it. */
+function readerOf(task: TaskParts, serde: AnySerde) {
+  const lossOf = lossCheckOf(serde);
+  return (bytes: Uint8Array, headers: readonly Header[]): unknown => {
+    const value = serde.deserialize(bytes, task.sourceTopic, headers);
+    const loss = lossOf?.(bytes, value) ?? null;
+    if (loss !== null) task.warn(loss);
+    return value;
+  };
+}
+
 export const reading = (serdes: ReadingOptions): MakeStep => (task, next) => {
   const { keySerde, valueSerde, timestampOf } = serdes;
+  const [readKey, readValue] = [readerOf(task, keySerde), readerOf(task, valueSerde)];
   const read: Step = (keyBytes, valueBytes, ownTimestamp, headers) => {
-    const topic = task.sourceTopic;
     if (timestampOf === undefined) task.see(ownTimestamp);
-    const key = keyBytes === null ? null : keySerde.deserialize(keyBytes as Uint8Array, topic, headers);
-    const value = valueBytes === null
-      ? null
-      : valueSerde.deserialize(valueBytes as Uint8Array, topic, headers);
+    const key = keyBytes === null ? null : readKey(keyBytes as Uint8Array, headers);
+    const value = valueBytes === null ? null : readValue(valueBytes as Uint8Array, headers);
     if (timestampOf === undefined) return next(key, value, ownTimestamp, headers);
     const timestamp = value === null ? ownTimestamp : checkedTime(timestampOf(value, key, ownTimestamp));
     // A tombstone has no value with a time, and the time at which it was written would close windows early.

@@ -52,3 +52,16 @@ Deno.test("a store that is renamed, renumbered or swapped, or has other windows,
     /has time windows of 60000 ms, which would be read as time windows of 300000 ms/,
   );
 });
+
+Deno.test("a named store with other sources is a conflict, and a note while one of them stays", async () => {
+  const from = (...topics: string[]) => () => stream(topics).groupBy(() => "all").count({ store: "n" });
+  assert.equal(
+    (await changesOf(from("a"), from("b"))).conflicts,
+    'store "n" has state from a, and now reads b',
+  );
+  assert.deepEqual(await changesOf(from("a"), from("a", "b")), {
+    conflicts: "",
+    notes: 'store "n" has state from a, and now reads a, b',
+  });
+  assert.deepEqual(await changesOf(from("b", "a"), from("a", "b")), NONE);
+});

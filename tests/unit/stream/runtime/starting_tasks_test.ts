@@ -11,6 +11,7 @@ import { stream } from "../../../../src/stream/index.ts";
 import { declared } from "../../../../src/stream/program.ts";
 import { Input } from "../../../../src/stream/runtime/input.ts";
 import { LateRecords } from "../../../../src/stream/runtime/late_records.ts";
+import { ProblemCounts } from "../../../../src/stream/runtime/problem_counts.ts";
 import { defaultStreamOptions } from "../../../../src/stream/runtime/options.ts";
 import { Outbox } from "../../../../src/stream/runtime/outbox.ts";
 import { Tasks } from "../../../../src/stream/runtime/tasks.ts";
@@ -51,6 +52,7 @@ async function withTasks(
     globals: new GlobalTables(topology, memory),
     state: stateParts(cluster, topology, memory),
     late: new LateRecords(cluster.options, null),
+    problems: new ProblemCounts(cluster.options.logger),
     stepTimeoutMs: Infinity,
     standbys: null,
     onError: (error) => errors.push(error),

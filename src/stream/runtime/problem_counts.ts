@@ -1,0 +1,39 @@
+/** Counts the problems of record_problems.ts. Warns at the first record, at each tenfold count, and at the end. */
+
+import type { Logger } from "../../core/logger.ts";
+import type { RecordProblem } from "../task.ts";
+
+interface Count {
+  total: number;
+  warned: number;
+  topic: string;
+  partition: number;
+  offset: RecordProblem["record"]["offset"];
+}
+
+export class ProblemCounts {
+  readonly #logger: Logger;
+  readonly #counts = new Map<string, Count>();
+
+  constructor(logger: Logger) {
+    this.#logger = logger;
+  }
+
+  add({ problem, topic, record: { offset } }: RecordProblem, partition: number): void {
+    const { total = 0, warned = 0 } = this.#counts.get(problem) ?? {};
+    const count = { total: total + 1, warned, topic, partition, offset };
+    this.#counts.set(problem, count);
+    if (count.total >= 10 * warned) this.#warn(problem, count);
+  }
+
+  /** Warns of the records since the last warning. */
+  flush(): void {
+    for (const [problem, count] of this.#counts) if (count.total > count.warned) this.#warn(problem, count);
+  }
+
+  #warn(problem: string, count: Count): void {
+    const { total, topic, partition, offset } = count;
+    this.#logger.warn(problem, { count: total, last: `${topic}-${partition} at offset ${offset}` });
+    count.warned = total;
+  }
+}
