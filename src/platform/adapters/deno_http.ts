@@ -1,7 +1,12 @@
-/** HTTP with Deno.serve. */
+/**
+ * Plain HTTP with Deno.serve. On Deno, a small REST produce takes 1.8 times the processor time with our own server,
+ * which serves TLS here and everything on the other runtimes.
+ */
 
 import type { Http, HttpHandler, HttpRequestInfo, HttpServer, HttpTls } from "../http.ts";
 import type { Address } from "../network.ts";
+import { denoNetwork } from "./deno_network.ts";
+import { http1 } from "./http1_server.ts";
 import { fetchAnswer, fetchDirect, receiveAnswer } from "./http_client.ts";
 import { networkError, plainHost } from "./network_errors.ts";
 import { systemTimers } from "./system_time.ts";
@@ -52,9 +57,7 @@ class DenoRequestInfo implements HttpRequestInfo {
 export const denoHttp: Http = {
   async serve(address: Address, handler: HttpHandler, tls?: HttpTls): Promise<HttpServer> {
     // Deno.serve supports neither client certificates nor new certificates.
-    if (tls !== undefined) {
-      return await (await import("./node_http.ts")).nodeHttp.serve(address, handler, tls);
-    }
+    if (tls !== undefined) return await http1(denoNetwork).serve(address, handler, tls);
     try {
       const server = Deno.serve(
         {

@@ -1,6 +1,6 @@
 /**
- * An HTTP/1.1 server over a {@link Network}. Bun's own server closes a connection when a second request arrives
- * before the response to the first, which it is already processing.
+ * An HTTP/1.1 server over a {@link Network}, for every runtime. Bun's own server closes a connection when a second
+ * request arrives before the response to the first, which it is already processing.
  */
 
 import { formatAddress } from "../address.ts";

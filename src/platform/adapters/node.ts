@@ -3,9 +3,9 @@
 import type { Platform } from "../platform.ts";
 import { awsProviders } from "./aws_providers.ts";
 import { FsDisk } from "./fs_disk.ts";
+import { http1 } from "./http1_server.ts";
 import { startNodeHelper } from "./node_child.ts";
 import { nodeDatagrams } from "./node_datagrams.ts";
-import { nodeHttp } from "./node_http.ts";
 import { nodeLockDirectory } from "./node_lock.ts";
 import { nodeNetwork } from "./node_network.ts";
 import { systemLookUp } from "./system_lookup.ts";
@@ -25,7 +25,7 @@ export function nodePlatform(): Platform {
     datagrams: nodeDatagrams,
     tls: systemTls,
     startHelper: startNodeHelper,
-    http: nodeHttp,
+    http: http1(nodeNetwork),
     aws: awsProviders,
     databases: async () => await (await import("./sqlite.ts")).sqliteDatabases(),
   };

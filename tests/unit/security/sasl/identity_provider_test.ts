@@ -5,7 +5,6 @@ import { createServer } from "node:https";
 import type { AddressInfo } from "node:net";
 import { encodeUtf8 } from "../../../../src/core/bytes.ts";
 import { denoPlatform } from "../../../../src/platform/adapters/deno.ts";
-import { nodeHttp } from "../../../../src/platform/adapters/node_http.ts";
 import { askProvider } from "../../../../src/security/sasl/identity_provider.ts";
 import { parseJaas } from "../../../../src/security/sasl/jaas.ts";
 import { oauthLogin } from "../../../../src/security/sasl/oauth_login.ts";
@@ -28,17 +27,15 @@ async function closedPort(): Promise<number> {
   return port;
 }
 
-for (const [runtime, http] of Object.entries({ deno: platform.http!, node: nodeHttp })) {
-  Deno.test(`provider: one that is not there is named, with ${runtime}`, async () => {
-    const url = `http://127.0.0.1:${await closedPort()}/token`;
-    const asked = askProvider({ url, wanted: "a token", maxBytes: 100 }, { ...platform, http });
-    await assert.rejects(asked, (error: Error) => {
-      assert.ok(error.message.startsWith(`ask ${url} for a token: `), error.message);
-      assert.match(error.message, /: connection refused/i);
-      return true;
-    });
+Deno.test("provider: one that is not there is named", async () => {
+  const url = `http://127.0.0.1:${await closedPort()}/token`;
+  const asked = askProvider({ url, wanted: "a token", maxBytes: 100 }, platform);
+  await assert.rejects(asked, (error: Error) => {
+    assert.ok(error.message.startsWith(`ask ${url} for a token: `), error.message);
+    assert.match(error.message, /: connection refused/i);
+    return true;
   });
-}
+});
 
 const answers: readonly [string, () => Response, RegExp][] = [
   [
