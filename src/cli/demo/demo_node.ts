@@ -9,7 +9,7 @@ import { runBroker } from "../broker/run.ts";
 import { loadFlags } from "../broker/settings.ts";
 import { type CliContext, ExitCode } from "../context.ts";
 import { KeptProcess } from "../kept_process.ts";
-import { linesOf } from "../lines.ts";
+import { linesOf } from "../../platform/lines.ts";
 import { type DemoNodeSettings, SETTINGS_VARIABLE } from "./node_settings.ts";
 import { checkIsSample } from "./sample_program.ts";
 import { SeverableNetwork } from "./severable_network.ts";

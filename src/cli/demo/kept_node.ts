@@ -2,15 +2,15 @@
 
 import { encodeUtf8 } from "../../core/bytes.ts";
 import type { Address } from "../../platform/network.ts";
-import type { Timers } from "../../platform/platform.ts";
+import type { Platform } from "../../platform/platform.ts";
 import type { ChildProcess, Process } from "../../platform/process.ts";
+import { Supervisor, withOutput } from "../../platform/supervisor.ts";
 import { within } from "../../platform/within.ts";
 import { readyIn } from "../broker/ready.ts";
 import type { KeeperWord } from "./demo_node.ts";
-import { followLines } from "../lines.ts";
 import { type PlannedNode, SETTINGS_VARIABLE } from "./node_settings.ts";
 
-/** How long a node may take to serve, and to end in order, in milliseconds. */
+/** How long a node may take to start, and to stop, in milliseconds. */
 const START_MS = 30_000;
 const STOP_MS = 20_000;
 /** How many of its last log lines are kept, to explain its exit. */
@@ -18,7 +18,7 @@ const KEPT_LINES = 20;
 
 export interface KeptNodeParts {
   readonly process: Process;
-  readonly timers: Timers;
+  readonly platform: Platform;
   /** Called with every line of its log. */
   onLog(id: number, line: string): void;
 }
@@ -30,6 +30,7 @@ export class KeptNode {
   readonly #plan: PlannedNode;
   readonly #parts: KeptNodeParts;
   #child: ChildProcess | null = null;
+  #supervisor: Supervisor | null = null;
   #log: string[] = [];
   isReady = false;
   isIsolated = false;
@@ -54,46 +55,44 @@ export class KeptNode {
 
   /** Starts it; resolves when it serves. Throws an `Error` with the end of its log when it does not. */
   async start(): Promise<void> {
+    const { process, platform } = this.#parts;
     const environment = { [SETTINGS_VARIABLE]: JSON.stringify(this.#plan.settings) };
-    const child = this.#child = this.#parts.process.startAgain(["demo"], environment);
+    const child = this.#child = process.startAgain(["demo"], environment);
     this.#log = [];
-    const ready = Promise.withResolvers<void>();
-    void followLines(child.stderr, (line) => this.#keep(line));
-    void followLines(child.stdout, (line) => {
-      if (readyIn(line) !== null) ready.resolve();
+    const ready = Promise.withResolvers<"ready">();
+    const supervisor = this.#supervisor = new Supervisor({
+      platform,
+      stopTimeoutMs: STOP_MS,
+      start: () =>
+        withOutput(child, {
+          stdout: (line) => readyIn(line) === null ? undefined : ready.resolve("ready"),
+          stderr: (line) => this.#keep(line),
+        }),
+      // The user decides when a node comes back.
+      onEnded: () => "never",
+      onKill: () => this.#keep(`killing node ${this.id}: it did not stop within ${STOP_MS / 1_000} s`),
     });
-    const ended = child.ended.then((code) => {
-      if (this.#child === child) this.#onEnded();
-      return code;
-    });
-    const outcome = await within(this.#parts.timers, START_MS, Promise.race([ready.promise, ended]));
-    if (outcome === undefined) {
-      this.isReady = true;
-      return;
-    }
-    child.signal("SIGKILL");
-    const why = outcome === null ? `took longer than ${START_MS / 1_000} s` : `ended with ${outcome}`;
+    const ended = supervisor.ended.then(() => this.#onEnded());
+    const outcome = await within(platform.timers, START_MS, Promise.race([ready.promise, ended]));
+    this.isReady = outcome === "ready";
+    if (this.isReady) return;
+    await supervisor.kill();
+    const why = outcome === null
+      ? `took longer than ${START_MS / 1_000} s`
+      : `ended with ${await child.ended}`;
     throw new Error([`node ${this.id} does not start: it ${why}`, ...this.#log].join("\n"));
   }
 
-  /** Asks the process to stop. Throws after a timeout. */
+  /** Stops it cleanly; kills it after a timeout. */
   async stop(): Promise<void> {
-    const child = this.#child;
-    if (child === null) return;
     this.isReady = false;
-    child.signal("SIGTERM");
-    if (await within(this.#parts.timers, STOP_MS, child.ended) === null) {
-      throw new Error(`node ${this.id} did not stop within ${STOP_MS / 1_000} s`);
-    }
+    await this.#supervisor?.stop();
   }
 
-  /** Ends it at once. */
+  /** Kills its process. */
   async kill(): Promise<void> {
-    const child = this.#child;
-    if (child === null) return;
     this.isReady = false;
-    child.signal("SIGKILL");
-    await child.ended;
+    await this.#supervisor?.kill();
   }
 
   freeze(): void {

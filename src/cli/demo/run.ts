@@ -67,7 +67,7 @@ class Demo {
     this.#options = options;
     this.#context = context;
     this.#nodes = planNodes(options, directory, platform.network)
-      .map((plan) => new KeptNode(plan, { process, timers: platform.timers, onLog }));
+      .map((plan) => new KeptNode(plan, { process, platform, onLog }));
     this.#front = new Front(platform.http!, this.#nodes);
     this.#front.serve(new Keeper(this.#nodes, (node) => this.#front.abandon(node)));
     this.#traffic = options.idle

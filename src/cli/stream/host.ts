@@ -7,11 +7,11 @@ import type { Node } from "../../node/node.ts";
 import type { WatchLimits } from "../../platform/adapters/watchdog.ts";
 import type { LocalRoute } from "../../platform/local_routes.ts";
 import type { ChildProcess, Process } from "../../platform/process.ts";
+import type { SupervisedChild } from "../../platform/supervisor.ts";
 import { ProgramHost } from "../../stream/deploy/host.ts";
-import type { RunningProgram } from "../../stream/deploy/keeper.ts";
 import type { Program } from "../../stream/deploy/programs.ts";
 import type { CliContext } from "../context.ts";
-import { followLines } from "../lines.ts";
+import { followLines } from "../../platform/lines.ts";
 import { LIMITS_VARIABLE } from "./kept_program.ts";
 import { type Access, ProgramAccess } from "./program_access.ts";
 
@@ -59,7 +59,7 @@ export function startProgram(
     onLine(line: string): void;
   },
   { process, platform: { clock, disk, timers } }: CliContext,
-): RunningProgram {
+): SupervisedChild {
   const folder = process.makeTemporaryDirectory("sluice-stream-");
   let child: ChildProcess;
   try {

@@ -13,7 +13,7 @@ import { connectionFlags, type ConnectionOptions } from "../connect.ts";
 import { recordPrinter } from "../consume/format.ts";
 import { template } from "../consume/format_values.ts";
 import { type CliContext, complain, ExitCode, sayLine } from "../context.ts";
-import { linesOf } from "../lines.ts";
+import { linesOf } from "../../platform/lines.ts";
 import { argument, duration, message, option, optional, string, withDefault } from "../options.ts";
 import { withoutMark } from "../produce/byte_order_mark.ts";
 import { jsonRecord, type WithSchemas } from "../produce/json_record.ts";

@@ -1,16 +1,12 @@
-/** Supervises one deployed program on this broker: starts it, and restarts it with a back-off whenever it ends. */
+/** Runs one deployed program on this broker under a supervisor, and reports its status. */
 
 import { messageOf } from "../../core/errors.ts";
-import { backoffMs } from "../../platform/backoff.ts";
 import type { Platform } from "../../platform/platform.ts";
-import type { ChildSignal } from "../../platform/process.ts";
-import { within } from "../../platform/within.ts";
+import { type ChildEnd, type SupervisedChild, Supervisor } from "../../platform/supervisor.ts";
 import type { InstanceStatus, Program } from "./programs.ts";
 
 /** The back-off before a restart, in milliseconds. */
 const BACKOFF = { firstMs: 1_000, maxMs: 60_000 };
-/** After a program has run for this long, its back-off begins anew, in milliseconds. */
-const STABLE_MS = 60_000;
 /** How long a program may take to stop before it is killed, in milliseconds. */
 const STOP_TIMEOUT_MS = 4_000;
 
@@ -23,17 +19,10 @@ export type ProgramWord =
   /** Why it ends. */
   | { readonly failure: string };
 
-/** The process of a program. */
-export interface RunningProgram {
-  /** Resolves with its exit code when all its output was read. */
-  readonly ended: Promise<number>;
-  signal(signal: ChildSignal): void;
-}
-
 export interface KeeperParts {
   readonly platform: Pick<Platform, "clock" | "timers" | "random">;
   /** Starts the process. Throws when this broker cannot run it. */
-  start(program: Program, onLine: (line: string) => void): Promise<RunningProgram>;
+  start(program: Program, onLine: (line: string) => void): Promise<SupervisedChild>;
   onStatus(status: InstanceStatus): void;
   /** A line that the program has printed. */
   onLine(line: string): void;
@@ -42,10 +31,7 @@ export interface KeeperParts {
 export class Keeper {
   readonly program: Program;
   readonly #parts: KeeperParts;
-  readonly #kept: Promise<void>;
-  #running: RunningProgram | null = null;
-  #isStopped = false;
-  readonly #stopped = Promise.withResolvers<void>();
+  readonly #supervisor: Supervisor;
   #tasks: readonly string[] = [];
   #failure: string | null = null;
   #lastError: string | null = null;
@@ -53,50 +39,32 @@ export class Keeper {
   constructor(program: Program, parts: KeeperParts) {
     this.program = program;
     this.#parts = parts;
-    this.#kept = this.#keep();
+    this.#tell("starting");
+    this.#supervisor = new Supervisor({
+      platform: parts.platform,
+      backoff: BACKOFF,
+      stopTimeoutMs: STOP_TIMEOUT_MS,
+      start: () => parts.start(program, (line) => this.#hear(line)),
+      onEnded: (end) => this.#onEnded(end),
+    });
   }
 
   /** Resolves when the process has ended; it is killed after a timeout. */
-  async stop(): Promise<void> {
-    this.#isStopped = true;
-    this.#stopped.resolve();
-    this.#running?.signal("SIGTERM");
-    const timer = this.#parts.platform.timers.after(STOP_TIMEOUT_MS, () => this.#running?.signal("SIGKILL"));
-    await this.#kept;
-    timer.cancel();
+  stop(): Promise<void> {
+    return this.#supervisor.stop();
   }
 
-  async #keep(): Promise<void> {
-    const { clock, timers, random } = this.#parts.platform;
-    this.#tell("starting");
-    for (let attempt = 1; !this.#isStopped; attempt++) {
-      const startMs = clock.monotonicMs();
-      const reason = await this.#run();
-      if (this.#isStopped) return;
-      this.#tasks = [];
-      if (clock.monotonicMs() - startMs > STABLE_MS) attempt = 1;
-      // A clean exit is a request to restart, unless it repeats.
-      if (reason === null && attempt === 1) continue;
-      this.#lastError = reason ?? "it has ended";
-      this.#tell("failing", this.#lastError);
-      this.#parts.onLine(`${this.program.name}: ${this.#lastError}`);
-      await within(timers, backoffMs(attempt, BACKOFF, random), this.#stopped.promise);
-    }
-  }
-
-  /** Resolves with the reason of a failure; null after a clean exit. */
-  async #run(): Promise<string | null> {
+  #onEnded({ code, error, attempt }: ChildEnd): "now" | "later" {
+    const exit = code === 0 ? null : `it ended with exit code ${code}`;
+    const reason = code === null ? messageOf(error) : this.#failure ?? exit;
     this.#failure = null;
-    try {
-      this.#running = await this.#parts.start(this.program, (line) => this.#hear(line));
-      if (this.#isStopped) this.#running.signal("SIGTERM");
-      const code = await this.#running.ended;
-      return this.#failure ?? (code === 0 ? null : `it ended with exit code ${code}`);
-    } catch (error) {
-      return messageOf(error);
-    } finally {
-      this.#running = null;
-    }
+    this.#tasks = [];
+    // A clean exit is a request to restart, unless it repeats.
+    if (reason === null && attempt === 1) return "now";
+    this.#lastError = reason ?? "it has ended";
+    this.#tell("failing", this.#lastError);
+    this.#parts.onLine(`${this.program.name}: ${this.#lastError}`);
+    return "later";
   }
 
   #hear(line: string): void {

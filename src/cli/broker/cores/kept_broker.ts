@@ -6,7 +6,7 @@ import type { LocalRoute } from "../../../platform/local_routes.ts";
 import type { Address } from "../../../platform/network.ts";
 import type { Process } from "../../../platform/process.ts";
 import { KeptProcess } from "../../kept_process.ts";
-import { linesOf } from "../../lines.ts";
+import { linesOf } from "../../../platform/lines.ts";
 import { MEMBER_VARIABLE, type MemberPlace, withSettings } from "./member_settings.ts";
 
 /** The keeper's messages to a broker on standard input, one JSON line each. */

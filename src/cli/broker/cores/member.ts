@@ -1,23 +1,20 @@
-/** One of the brokers of this machine, as the process that keeps them sees it: a process that runs until it is stopped. */
+/** One of the brokers of this machine, as its parent process sees it. */
 
-import { backoffMs } from "../../../platform/backoff.ts";
 import { encodeUtf8 } from "../../../core/bytes.ts";
 import { messageOf } from "../../../core/errors.ts";
 import type { Logger } from "../../../core/logger.ts";
 import { formatAddress } from "../../../platform/address.ts";
 import type { Platform } from "../../../platform/platform.ts";
 import type { ChildProcess, Process } from "../../../platform/process.ts";
+import { type ChildEnd, type SupervisedChild, Supervisor, withOutput } from "../../../platform/supervisor.ts";
 import { ExitCode } from "../../context.ts";
 import { CommandError } from "../../exit.ts";
-import { followLines } from "../../lines.ts";
 import { type Ready, readyIn } from "../ready.ts";
 import { type KeeperWord, LEFT } from "./kept_broker.ts";
 import { MEMBER_VARIABLE, type MemberPlace } from "./member_settings.ts";
 
 /** The pauses before a broker that has ended is started again. */
 const BACKOFF = { firstMs: 100, maxMs: 30_000 };
-/** A broker that has run for this long starts again with the shortest pause. */
-const STABLE_MS = 60_000;
 /** How much longer than the flush of its logs an orderly end may take. */
 const STOP_GRACE_MS = 15_000;
 
@@ -37,25 +34,15 @@ export interface MemberParts {
   readonly closeTimeoutMs: number;
 }
 
-/** How a process of a broker went. */
-interface MemberRun {
-  readonly code: number;
-  /** When it began to serve; null when it never did. */
-  readonly readyMs: number | null;
-  /** Nothing is left in its directories, and the cluster has forgotten it. */
-  readonly hasLeft: boolean;
-}
-
 export class Member {
   readonly core: number;
   readonly #parts: MemberParts;
+  #supervisor: Supervisor | null = null;
   #child: ChildProcess | null = null;
-  /** Since when its process serves. */
-  #readyMs: number | null = null;
-  /** It is not restarted. */
-  #isEnding = false;
-  /** It is to end now and to be started again at once. */
-  #isRestarting = false;
+  #isServing = false;
+  #hasServed = false;
+  /** Nothing is left in its directories, and the cluster has forgotten it. */
+  #hasLeft = false;
   /** Resolves when it has left its cluster permanently; null unless it was asked to. */
   #left: PromiseWithResolvers<void> | null = null;
   /** Settled when it serves the next time. */
@@ -68,7 +55,7 @@ export class Member {
 
   /** Whether it serves now. */
   get isServing(): boolean {
-    return this.#readyMs !== null;
+    return this.#isServing;
   }
 
   /**
@@ -76,21 +63,28 @@ export class Member {
    * fails. The first broker is not restarted in that case: it has the configured ports, and the others need it.
    */
   async start(): Promise<void> {
-    void this.#keep();
+    const { platform, closeTimeoutMs, logger } = this.#parts;
+    this.#supervisor = new Supervisor({
+      platform,
+      backoff: BACKOFF,
+      stopTimeoutMs: closeTimeoutMs + STOP_GRACE_MS,
+      start: () => this.#startProcess(),
+      onEnded: (end) => this.#onEnded(end),
+      onKill: () => logger.error("killing a broker that does not stop", { core: this.core }),
+    });
     await this.#next.promise;
   }
 
-  /** Ends it in order and starts it again; resolves when it serves, or is stopped meanwhile. */
+  /** Stops it cleanly and starts it again; resolves when it serves, or is stopped meanwhile. */
   async restart(): Promise<void> {
-    this.#isRestarting = true;
     this.#next = Promise.withResolvers();
-    this.#endSoon();
+    this.#supervisor?.restart();
     await this.#next.promise;
   }
 
   /**
-   * Has it give all that it has to other brokers, leave its cluster and end, however often it is started again meanwhile.
-   * Never resolves when it is stopped before that.
+   * Asks it to move its replicas to other brokers, leave its cluster and exit, also across restarts. Never resolves
+   * when it is stopped before that.
    */
   async leave(): Promise<void> {
     this.#left ??= Promise.withResolvers();
@@ -103,90 +97,68 @@ export class Member {
     void this.#child?.write(encodeUtf8(`${JSON.stringify(word)}\n`));
   }
 
-  /** Ends it in order, once `turn` has come. From now on it is not started again. */
+  /** Stops it cleanly after `turn` has resolved. From now on it is not restarted. */
   async stop(turn?: Promise<unknown>): Promise<void> {
-    this.#isEnding = true;
+    this.#supervisor?.retire();
     if (turn !== undefined) await turn;
     this.#next.resolve();
-    this.#endSoon();
-    await this.#child?.ended;
+    await this.#supervisor?.stop();
   }
 
-  /** Ends it at once. */
+  /** Kills its process. */
   kill(): void {
-    this.#isEnding = true;
-    this.#child?.signal("SIGKILL");
+    void this.#supervisor?.kill();
   }
 
-  /** Asks its process to stop, and kills it after a timeout. */
-  #endSoon(): void {
-    const child = this.#child;
-    if (child === null) return;
-    const { platform: { timers }, closeTimeoutMs, logger } = this.#parts;
-    child.signal("SIGTERM");
-    const timer = timers.after(closeTimeoutMs + STOP_GRACE_MS, () => {
-      logger.error("killing a broker that does not stop", { core: this.core });
-      child.signal("SIGKILL");
-    });
-    void child.ended.then(() => timer.cancel());
-  }
-
-  async #keep(): Promise<void> {
-    const { platform: { clock, timers, random }, logger } = this.#parts;
-    let hasServed = false;
-    for (let failures = 0; !this.#isEnding;) {
-      this.#isRestarting = false;
-      const { code, readyMs, hasLeft } = await this.#runOnce();
-      hasServed ||= readyMs !== null;
-      if (!hasServed) {
-        this.#next.reject(new CommandError(`broker ${this.core} of this machine did not start`, code));
-        if (this.core === 1) return;
-      }
-      if (this.#isEnding || this.#isRestarting) continue;
-      if (hasLeft) return this.#left?.resolve();
-      const isStable = readyMs !== null && clock.monotonicMs() - readyMs > STABLE_MS;
-      failures = isStable ? 1 : failures + 1;
-      const pauseMs = Math.round(backoffMs(failures, BACKOFF, random));
-      logger.error("a broker has ended and is started again", { core: this.core, code, pauseMs });
-      await timers.sleep(pauseMs);
-    }
-  }
-
-  /** Runs its process to the end. */
-  async #runOnce(): Promise<MemberRun> {
-    const { process, platform: { clock }, logger, plan, isWanted, onReady, key } = this.#parts;
-    let place: MemberPlace;
-    try {
-      place = { core: this.core, ...plan(), isWanted: this.#left === null && isWanted(), key };
-    } catch (error) {
-      logger.error("a broker cannot start as it is configured", {
-        core: this.core,
-        reason: messageOf(error),
-      });
-      return { code: ExitCode.WRONG_USAGE, readyMs: null, hasLeft: false };
-    }
-    const child = process.startAgain(process.args, { [MEMBER_VARIABLE]: JSON.stringify(place) });
-    this.#child = child;
-    let hasLeft = false;
-    const takeLine = (line: string) => {
-      if (line === LEFT) hasLeft = true;
-      const facts = readyIn(line);
-      if (facts === null) return;
-      this.#readyMs = clock.monotonicMs();
-      onReady(facts);
-      this.#next.resolve();
-      if (this.#left !== null) this.say("leave");
+  /** Throws when the configuration is invalid. */
+  #startProcess(): SupervisedChild {
+    const { process, plan, isWanted, key } = this.#parts;
+    const place: MemberPlace = {
+      core: this.core,
+      ...plan(),
+      isWanted: this.#left === null && isWanted(),
+      key,
     };
-    // A slow reader blocks the broker's own output, which limits the buffered data.
-    const passOn = (line: string) => process.stderr.write(encodeUtf8(`${line}\n`)).catch(() => {});
-    const [code] = await Promise.all([
-      child.ended,
-      followLines(child.stdout, takeLine),
-      followLines(child.stderr, passOn),
-    ]);
-    const readyMs = this.#readyMs;
-    this.#child = this.#readyMs = null;
-    return { code, readyMs, hasLeft };
+    this.#child = process.startAgain(process.args, { [MEMBER_VARIABLE]: JSON.stringify(place) });
+    const child = withOutput(this.#child, {
+      stdout: (line) => this.#onLine(line),
+      // A slow reader blocks the broker's own output, which limits the buffered data.
+      stderr: (line) => process.stderr.write(encodeUtf8(`${line}\n`)).catch(() => {}),
+    });
+    const ended = child.ended.finally(() => {
+      this.#child = null;
+      this.#isServing = false;
+    });
+    return { ...child, ended };
+  }
+
+  #onLine(line: string): void {
+    if (line === LEFT) this.#hasLeft = true;
+    const facts = readyIn(line);
+    if (facts === null) return;
+    this.#isServing = this.#hasServed = true;
+    this.#parts.onReady(facts);
+    this.#next.resolve();
+    if (this.#left !== null) this.say("leave");
+  }
+
+  #onEnded({ code: exitCode, error, pauseMs }: ChildEnd): "later" | "never" {
+    const { core } = this;
+    const { logger } = this.#parts;
+    const code = exitCode ?? ExitCode.WRONG_USAGE;
+    if (exitCode === null) {
+      logger.error("a broker cannot start as it is configured", { core, reason: messageOf(error) });
+    }
+    if (!this.#hasServed) {
+      this.#next.reject(new CommandError(`broker ${core} of this machine did not start`, code));
+      if (core === 1) return "never";
+    }
+    if (this.#hasLeft) {
+      this.#left?.resolve();
+      return "never";
+    }
+    logger.error("a broker has ended and is started again", { core, code, pauseMs });
+    return "later";
   }
 }
 

@@ -1,6 +1,6 @@
 /** Splits streamed text into lines. */
 
-import type { InputStream } from "../platform/process.ts";
+import type { InputStream } from "./process.ts";
 
 const PIECE_BYTES = 16_384;
 /** Longer lines are truncated, because memory is limited. */

@@ -1,0 +1,138 @@
+/**
+ * Supervises a child process: starts it, restarts it with a back-off when it ends, and stops it with SIGTERM and, after
+ * a timeout, SIGKILL. The brokers of `--cores`, deployed stream programs and the nodes of the demo run under one each.
+ */
+
+import { backoffMs, type BackoffOptions } from "./backoff.ts";
+import { followLines } from "./lines.ts";
+import type { Platform } from "./platform.ts";
+import type { ChildProcess, ChildSignal } from "./process.ts";
+import { within } from "./within.ts";
+
+/** After a process has run for this long, its back-off begins anew. */
+const STABLE_MS = 60_000;
+
+/** A process that runs. */
+export type SupervisedChild = Pick<ChildProcess, "ended" | "signal">;
+
+/** The end of a process that nobody asked to end. */
+export interface ChildEnd {
+  /** Null when it could not be started. */
+  readonly code: number | null;
+  /** The reason why it could not be started. */
+  readonly error: unknown;
+  /** Counts the ends since the last stable run, from 1. */
+  readonly attempt: number;
+  /** The back-off that the answer "later" causes. */
+  readonly pauseMs: number;
+}
+
+export interface SupervisorOptions {
+  readonly platform: Pick<Platform, "clock" | "timers" | "random">;
+  /** Without it, "later" means at once. */
+  readonly backoff?: BackoffOptions;
+  /** The time between SIGTERM and SIGKILL. */
+  readonly stopTimeoutMs: number;
+  start(): SupervisedChild | Promise<SupervisedChild>;
+  /** Decides when the process is started again. */
+  onEnded(end: ChildEnd): "now" | "later" | "never";
+  /** Called when the stop timeout has passed. */
+  onKill?(): void;
+}
+
+export class Supervisor {
+  /** Resolves when the last process has ended, and no other one will be started. */
+  readonly ended: Promise<void>;
+  readonly #options: SupervisorOptions;
+  readonly #retired = Promise.withResolvers<void>();
+  #child: SupervisedChild | null = null;
+  #isRetired = false;
+  #isRestarting = false;
+
+  /** Starts the first process. */
+  constructor(options: SupervisorOptions) {
+    this.#options = options;
+    this.ended = this.#supervise();
+  }
+
+  /** Does nothing while no process runs. */
+  signal(signal: ChildSignal): void {
+    this.#child?.signal(signal);
+  }
+
+  /** Stops the process, and starts the next one at once. */
+  restart(): void {
+    this.#isRestarting = true;
+    this.#terminate();
+  }
+
+  /** Starts no further process. The current one goes on. */
+  retire(): void {
+    this.#isRetired = true;
+    this.#retired.resolve();
+  }
+
+  /** Stops the process for good. */
+  stop(): Promise<void> {
+    this.retire();
+    this.#terminate();
+    return this.ended;
+  }
+
+  /** The same with SIGKILL. */
+  kill(): Promise<void> {
+    this.retire();
+    this.signal("SIGKILL");
+    return this.ended;
+  }
+
+  #terminate(): void {
+    const child = this.#child;
+    if (child === null) return;
+    child.signal("SIGTERM");
+    const timer = this.#options.platform.timers.after(this.#options.stopTimeoutMs, () => {
+      this.#options.onKill?.();
+      child.signal("SIGKILL");
+    });
+    const cancel = () => timer.cancel();
+    child.ended.then(cancel, cancel);
+  }
+
+  async #supervise(): Promise<void> {
+    const { platform: { clock, timers, random }, backoff, onEnded } = this.#options;
+    for (let attempt = 0; !this.#isRetired;) {
+      this.#isRestarting = false;
+      const startMs = clock.monotonicMs();
+      const end = await this.#run();
+      if (this.#isRetired || this.#isRestarting) continue;
+      attempt = clock.monotonicMs() - startMs > STABLE_MS ? 1 : attempt + 1;
+      const pauseMs = backoff === undefined ? 0 : Math.round(backoffMs(attempt, backoff, random));
+      const next = onEnded({ ...end, attempt, pauseMs });
+      if (next === "never") return;
+      if (next === "later") await within(timers, pauseMs, this.#retired.promise);
+    }
+  }
+
+  async #run(): Promise<Pick<ChildEnd, "code" | "error">> {
+    try {
+      const started = this.#options.start();
+      const child = this.#child = started instanceof Promise ? await started : started;
+      // The stop came during the start.
+      if (this.#isRetired) this.#terminate();
+      return { code: await child.ended, error: null };
+    } catch (error) {
+      return { code: null, error };
+    } finally {
+      this.#child = null;
+    }
+  }
+}
+
+/** Passes on the lines that a process prints. The result ends when the process has, and all lines were passed on. */
+export function withOutput(
+  child: ChildProcess,
+  listeners: Readonly<Record<"stdout" | "stderr", (line: string) => void | Promise<void>>>,
+): SupervisedChild {
+  const outputs = [followLines(child.stdout, listeners.stdout), followLines(child.stderr, listeners.stderr)];
+  return { ended: Promise.all(outputs).then(() => child.ended), signal: (signal) => child.signal(signal) };
+}
