@@ -40,6 +40,13 @@ export const partitionIndex = integer({
   examples: [0],
 });
 
+export const brokerId = integer({
+  description: "The id of a broker.",
+  minimum: 0,
+  maximum: 2_147_483_647,
+  examples: [1],
+});
+
 /** Some partitions of a topic. */
 export const partitionIndexes = optional(
   list(partitionIndex, {
@@ -57,6 +64,7 @@ export const configEntry = named(
     source: string({ description: "The origin of the value: `topic`, `cluster`, `file`, `default`, ..." }),
     isReadOnly: boolean(),
     isSensitive: boolean(),
+    documentation: optional(nullable(string({ description: "On request." }))),
   }),
 );
 

@@ -1,12 +1,29 @@
 /** All operations: every export of these files that `operation` has made. */
 
+import * as acls from "./access/acls.ts";
+import * as quotas from "./access/quotas.ts";
+import * as users from "./access/users.ts";
+import * as configs from "./configs.ts";
+import * as programs from "./programs.ts";
+import * as transactions from "./transactions.ts";
 import * as groupChanges from "./groups/change.ts";
 import * as groups from "./groups/describe.ts";
 import type { AnyOperation } from "./operation.ts";
 import * as topicChanges from "./topics/change.ts";
 import * as topics from "./topics/describe.ts";
 
-const files: readonly object[] = [topics, topicChanges, groups, groupChanges];
+const files: readonly object[] = [
+  topics,
+  topicChanges,
+  groups,
+  groupChanges,
+  configs,
+  users,
+  acls,
+  quotas,
+  transactions,
+  programs,
+];
 
 export const operations: readonly AnyOperation[] = files.flatMap((file) => Object.values(file))
   .filter((value) => typeof value === "object" && "route" in value && "run" in value);

@@ -9,6 +9,7 @@
  * number, received string" where we name the value and its bounds. Each of these needs code of ours around it.
  */
 
+import { UsageError } from "../core/errors.ts";
 import { isFields, longOf, plainNumber, printExact } from "../core/exact_json.ts";
 import { type Long, MAX_LONG, MIN_LONG, parseLong } from "../core/long.ts";
 
@@ -105,6 +106,19 @@ export function string(options: {
   });
 }
 
+/** Text that `parse` converts; it throws `UsageError` for invalid text. */
+export function parsed<T>(parse: (text: string) => T, options: Parameters<typeof string>[0]): Schema<T> {
+  const text = string(options);
+  const read = (value: unknown) => {
+    try {
+      return parse(text.read(value));
+    } catch (error) {
+      throw error instanceof UsageError ? new InvalidValue(error.message) : error;
+    }
+  };
+  return { json: text.json, read, parse: read };
+}
+
 /** An integer, by default in the range that JSON numbers represent exactly. */
 export function integer(options: {
   readonly description?: string;
@@ -145,6 +159,7 @@ export function number(options: { readonly description?: string } = {}): Schema<
       const value = plainNumber(given) as number;
       return Number.isFinite(value) ? value : undefined;
     },
+    parse: (text) => /^-?\d+(\.\d+)?$/.test(text) ? Number(text) : undefined,
   });
 }
 
@@ -205,6 +220,8 @@ export function list<T>(
       }
       return value.map((one, index) => readAt(index, element, one));
     },
+    // A query repeats the parameter for further elements.
+    ...element.parse && { parse: (text: string) => [element.parse!(text)] },
   };
 }
 

@@ -15,6 +15,8 @@ const parts: readonly (() => Promise<unknown>)[] = [
   () => import("../admin/topics/describe.ts"),
   () => import("../admin/topics/change.ts"),
   () => import("../admin/groups/describe.ts"),
+  () => import("../admin/access/acls.ts"),
+  () => import("../admin/programs.ts"),
   () => import("../admin/operations.ts"),
   () => import("./rest/groups/member_routes.ts"),
   () => import("./rest/records/browse.ts"),

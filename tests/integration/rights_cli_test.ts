@@ -83,19 +83,19 @@ Deno.test("acl: the broker's log says who changed what", async () => {
 });
 
 const wrong: readonly [string[], RegExp][] = [
-  [["acl", "add", "alice", "reed", "topic:t"], /"reed" is not an operation; wanted some of .*read/],
+  [["acl", "add", "alice", "reed", "topic:t"], /"reed" is not an operation; expected some of .*read/],
   [
     ["acl", "add", "alice", "read", "topics:t"],
-    /"topics:t" is not a resource; wanted cluster, or one of topic/,
+    /"topics:t" is not a resource; expected cluster, or one of topic/,
   ],
-  [["acl", "add", "alice", "read", "any"], /a rule needs a resource/],
+  [["acl", "add", "alice", "read", "any"], /an ACL needs a resource/],
   [["acl", "add", "alice", "read", "topic:t", "--host", "10.0.0.0/99"], /Invalid CIDR/],
   [
     ["acl", "add", "*", "read", "topic:t", "--deny", "--host", "app.example"],
-    /--host app\.example: wanted an addr/,
+    /invalid host "app\.example"; expected an addr/,
   ],
-  [["acl", "add", "", "read", "topic:t"], /"" is no user; wanted a name/],
-  [["quota", "add", "producer_byte_rate=1"], /wanted --for, --client-id or --ip/],
+  [["acl", "add", "", "read", "topic:t"], /invalid user ""; expected a name/],
+  [["quota", "add", "producer_byte_rate=1"], /expected --for, --client-id or --ip/],
   [["quota", "add", "--for", "alice", "producer_byte_rate=fast"], /"fast" is not a limit/],
   [["quota", "add", "--for", "alice", "speed=1"], /Invalid configuration key speed/],
 ];

@@ -1,7 +1,6 @@
 /** `sluice config list` and `sluice config get`. */
 
-import { type ConfigEntry, type ConfigResource, describeConfigs } from "../../client/admin/configs.ts";
-import type { Cluster } from "../../client/cluster.ts";
+import { configsOf } from "../../admin/configs.ts";
 import { defineCommand } from "../command.ts";
 import { connectionFlags, resultFlags, withCluster } from "../connect.ts";
 import { print } from "../context.ts";
@@ -47,8 +46,3 @@ export const getCommand = defineCommand({
     await print(context, `${entry.value ?? ""}\n`);
   },
 });
-
-async function configsOf(cluster: Cluster, resource: ConfigResource): Promise<ConfigEntry[]> {
-  await cluster.refresh([]);
-  return await describeConfigs(cluster, resource);
-}

@@ -37,10 +37,3 @@ export function tableOf({ type }: ConfigResource): Table {
   if (type === ResourceType.TOPIC) return topicTable;
   return type === ResourceType.GROUP ? groupTable : brokerTable;
 }
-
-/** A resource in a sentence. */
-export function nameOf({ type, name }: ConfigResource): string {
-  if (type === ResourceType.TOPIC) return `topic "${name}"`;
-  if (type === ResourceType.GROUP) return `group "${name}"`;
-  return name === "" ? "all brokers" : `broker ${name}`;
-}

@@ -1,13 +1,13 @@
 /** `sluice config set`. */
 
-import { alterConfigs, type ConfigChange } from "../../client/admin/configs.ts";
-import { mustSucceed } from "../../client/errors.ts";
+import { setConfigs } from "../../admin/configs.ts";
+import type { ConfigChange } from "../../client/admin/configs.ts";
 import { UsageError } from "../../core/errors.ts";
 import { defineCommand } from "../command.ts";
 import { connectionFlags, withCluster } from "../connect.ts";
 import { configName, parseConfig } from "../config_values.ts";
 import { message, someArguments, string } from "../options.ts";
-import { chosenResource, nameOf, resourceFlags, tableOf } from "./resource.ts";
+import { chosenResource, resourceFlags, tableOf } from "./resource.ts";
 
 export const setCommand = defineCommand({
   options: {
@@ -35,10 +35,7 @@ export const setCommand = defineCommand({
     if (new Set(changes.map(({ name }) => name)).size < changes.length) {
       throw new UsageError("a config is given twice");
     }
-    const outcome = await withCluster(options, context, async (cluster) => {
-      await cluster.refresh([]);
-      return await alterConfigs(cluster, resource, changes);
-    });
-    mustSucceed(`set the configs of ${nameOf(resource)}`, outcome);
+    const configs = Object.fromEntries(changes.map(({ name, value }) => [name, value]));
+    await withCluster(options, context, (cluster) => setConfigs(cluster, resource, configs));
   },
 });

@@ -1,6 +1,6 @@
 /** `sluice quota add`. */
 
-import { alterQuota } from "../../client/admin/quotas.ts";
+import { setQuota } from "../../admin/access/quotas.ts";
 import { defineCommand } from "../command.ts";
 import { connectionFlags, withCluster } from "../connect.ts";
 import { message, pair, someArguments } from "../options.ts";
@@ -21,7 +21,7 @@ export const addCommand = defineCommand({
   ],
   async run(options, context) {
     const entity = neededEntity(options);
-    const limits = new Map(options.limits.map(([name, text]) => [name, parseLimit(name, text)]));
-    await withCluster(options, context, (cluster) => alterQuota(cluster, entity, limits));
+    const limits = Object.fromEntries(options.limits.map(([name, text]) => [name, parseLimit(name, text)]));
+    await withCluster(options, context, (cluster) => setQuota.run(cluster, { ...entity, limits }));
   },
 });

@@ -1,6 +1,6 @@
 /** `sluice quota list`. */
 
-import { listQuotas } from "../../client/admin/quotas.ts";
+import { listQuotas } from "../../admin/access/quotas.ts";
 import { defineCommand } from "../command.ts";
 import { resultFlags, withCluster } from "../connect.ts";
 import { message } from "../options.ts";
@@ -16,16 +16,13 @@ export const listCommand = defineCommand({
     ["sluice quota list --for alice", "Those of one user"],
   ],
   async run(options, context) {
-    const quotas = await withCluster(options, context, (cluster) => listQuotas(cluster, entityOf(options)));
-    const shown = quotas.map(({ entity, limits }) => {
-      const nameOf = (type: string) => {
-        const part = entity.find(({ entityType }) => entityType === type);
-        return part === undefined ? null : part.entityName ?? "*";
-      };
-      return { user: nameOf("user"), clientId: nameOf("client-id"), ip: nameOf("ip"), limits };
-    });
-    if (context.isJson) return await printJson(context, shown);
-    const limits = shown.flatMap((one) =>
+    const { quotas } = await withCluster(
+      options,
+      context,
+      (cluster) => listQuotas.run(cluster, entityOf(options)),
+    );
+    if (context.isJson) return await printJson(context, quotas);
+    const limits = quotas.flatMap((one) =>
       Object.entries(one.limits).map(([name, limit]) => ({ ...one, name, limit }))
     );
     await printResult(context, limits, {

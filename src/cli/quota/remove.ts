@@ -1,9 +1,8 @@
 /** `sluice quota remove`. */
 
-import { alterQuota, listQuotas } from "../../client/admin/quotas.ts";
+import { removeQuota } from "../../admin/access/quotas.ts";
 import { defineCommand } from "../command.ts";
 import { connectionFlags, withCluster } from "../connect.ts";
-import { CommandError } from "../exit.ts";
 import { argument, message, multiple, string } from "../options.ts";
 import { entityFlags, neededEntity } from "./values.ts";
 
@@ -16,13 +15,7 @@ export const removeCommand = defineCommand({
     ["sluice quota remove --for alice producer_byte_rate", "One of them"],
   ],
   async run(options, context) {
-    const entity = neededEntity(options);
-    await withCluster(options, context, async (cluster) => {
-      const found = (await listQuotas(cluster, entity)).find((one) => one.entity.length === entity.length);
-      const names = Object.keys(found?.limits ?? {})
-        .filter((name) => options.names.length === 0 || options.names.includes(name));
-      if (names.length === 0) throw new CommandError("there is no such quota");
-      await alterQuota(cluster, entity, new Map(names.map((name) => [name, null])));
-    });
+    const input = { ...neededEntity(options), names: options.names };
+    await withCluster(options, context, (cluster) => removeQuota.run(cluster, input));
   },
 });

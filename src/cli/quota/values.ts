@@ -1,6 +1,5 @@
 /** How quotas are written on the command line. */
 
-import type { QuotaPart } from "../../client/admin/quotas.ts";
 import { parseSize } from "../../config/units.ts";
 import { UsageError } from "../../core/errors.ts";
 import type { ValuesOf } from "../command.ts";
@@ -21,18 +20,17 @@ export const entityFlags = {
 
 type EntityOptions = ValuesOf<typeof entityFlags>;
 
-export function entityOf({ subject, clientId, ip }: EntityOptions): QuotaPart[] {
-  const named = [["user", subject], ["client-id", clientId], ["ip", ip]] as const;
-  return named.flatMap(([entityType, name]) =>
-    name === undefined ? [] : [{ entityType, entityName: name === "*" ? null : name }]
-  );
+/** The entity as operations take it. */
+export function entityOf({ subject, clientId, ip }: EntityOptions) {
+  return { user: subject, clientId, ip };
 }
 
-/** Like {@link entityOf}, for what needs one. */
-export function neededEntity(options: EntityOptions): QuotaPart[] {
-  const entity = entityOf(options);
-  if (entity.length === 0) throw new UsageError("wanted --for, --client-id or --ip");
-  return entity;
+/** Like {@link entityOf}, for commands that need an entity. */
+export function neededEntity(options: EntityOptions) {
+  if ((options.subject ?? options.clientId ?? options.ip) === undefined) {
+    throw new UsageError("expected --for, --client-id or --ip");
+  }
+  return entityOf(options);
 }
 
 /** A number; bytes may be written `10MiB`. */

@@ -1,11 +1,7 @@
 /** `sluice transaction abort`. */
 
-import {
-  abortHanging,
-  abortTransaction,
-  describeTransaction,
-  findHanging,
-} from "../../client/admin/transactions.ts";
+import { OperationError } from "../../admin/operation.ts";
+import { abortHangingTransactions, abortTransaction } from "../../admin/transactions.ts";
 import type { Cluster } from "../../client/cluster.ts";
 import { BrokerError } from "../../client/errors.ts";
 import { keyOf } from "../../client/group/topic_partitions.ts";
@@ -14,7 +10,6 @@ import { defineCommand } from "../command.ts";
 import { connectionFlags, withCluster } from "../connect.ts";
 import { type CliContext, complain, tell } from "../context.ts";
 import { argument, message, multiple, string, toggle } from "../options.ts";
-import { hangingForMs } from "./hanging.ts";
 
 export const abortCommand = defineCommand({
   options: {
@@ -50,36 +45,21 @@ async function abortAll(
 ): Promise<string[]> {
   const refusals: string[] = [];
   for (const name of names) {
-    // An abort takes over the id, which would create a missing one.
-    const described = await describeTransaction(cluster, name);
-    if (described === null) {
-      refusals.push(`abort transaction "${name}": there is no such id`);
-      continue;
+    try {
+      await abortTransaction.run(cluster, { transactionalId: name });
+      await tell(context, `aborted transaction ${name}`);
+    } catch (error) {
+      if (!(error instanceof BrokerError || error instanceof OperationError)) throw error;
+      refusals.push(error.message);
     }
-    const refusal = await abortRefusal(() => abortTransaction(cluster, described));
-    if (refusal !== null) refusals.push(refusal);
-    else await tell(context, `aborted transaction ${name}`);
   }
   return refusals;
 }
 
 async function abortAllHanging(cluster: Cluster, context: CliContext): Promise<string[]> {
-  const refusals: string[] = [];
-  const found = await findHanging(cluster, null, context.platform.clock.wallMs() - hangingForMs);
-  for (const one of found) {
-    const refusal = await abortRefusal(() => abortHanging(cluster, one));
-    if (refusal !== null) refusals.push(refusal);
-    else await tell(context, `aborted what hung in ${keyOf(one)} since offset ${one.startOffset}`);
+  const { transactions } = await abortHangingTransactions.run(cluster, {});
+  for (const one of transactions.filter(({ error }) => error === null)) {
+    await tell(context, `aborted the hanging transaction in ${keyOf(one)} at offset ${one.startOffset}`);
   }
-  return refusals;
-}
-
-async function abortRefusal(abort: () => Promise<void>): Promise<string | null> {
-  try {
-    await abort();
-    return null;
-  } catch (error) {
-    if (error instanceof BrokerError) return error.message;
-    throw error;
-  }
+  return transactions.flatMap(({ error }) => error ?? []);
 }

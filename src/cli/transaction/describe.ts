@@ -1,6 +1,8 @@
 /** `sluice transaction describe`. */
 
-import { describeTransaction, isOpen, type TransactionDescription } from "../../client/admin/transactions.ts";
+import { OperationError, type OutputOf } from "../../admin/operation.ts";
+import { describeTransaction } from "../../admin/transactions.ts";
+import { isOpen } from "../../client/admin/transactions.ts";
 import { addTo } from "../../core/lists.ts";
 import { defineCommand } from "../command.ts";
 import { resultFlags, withCluster } from "../connect.ts";
@@ -9,6 +11,8 @@ import { shortPartitions } from "../group/names.ts";
 import { message, someArguments, string } from "../options.ts";
 import { printResult } from "../output.ts";
 import { inWords } from "./hanging.ts";
+
+type Described = OutputOf<typeof describeTransaction>;
 
 export const describeCommand = defineCommand({
   options: {
@@ -22,13 +26,18 @@ export const describeCommand = defineCommand({
     ["sluice transaction describe a b -o json", "Two of them, for a program"],
   ],
   async run(options, context) {
-    const names = [...new Set(options.names)];
-    const found = await withCluster(
-      options,
-      context,
-      (cluster) => Promise.all(names.map((name) => describeTransaction(cluster, name))),
-    );
-    const known = found.filter((one) => one !== null);
+    const known: Described[] = [];
+    const errors: string[] = [];
+    await withCluster(options, context, async (cluster) => {
+      for (const transactionalId of new Set(options.names)) {
+        try {
+          known.push(await describeTransaction.run(cluster, { transactionalId }));
+        } catch (error) {
+          if (!(error instanceof OperationError)) throw error;
+          errors.push(error.message);
+        }
+      }
+    });
     const nowMs = context.platform.clock.wallMs();
     await printResult(context, known, {
       TRANSACTION: (one) => one.transactionalId,
@@ -40,15 +49,11 @@ export const describeCommand = defineCommand({
       COORDINATOR: (one) => one.coordinator,
       PARTITIONS: partitionsInWords,
     });
-    const unknown = names.filter((_, index) => found[index] === null);
-    return await complain(
-      context,
-      ...unknown.map((name) => `describe transaction "${name}": there is no such id`),
-    );
+    return await complain(context, ...errors);
   },
 });
 
-function partitionsInWords({ partitions }: TransactionDescription): string {
+function partitionsInWords({ partitions }: Described): string {
   const byTopic = new Map<string, number[]>();
   for (const { topic, partition } of partitions) addTo(byTopic, topic, partition);
   return shortPartitions(byTopic);

@@ -1,10 +1,4 @@
-/** Shared by the transaction commands: since when a transaction hangs, and readable times. */
-
-/**
- * Producers that were silent for longer than the longest timeout that brokers allow (`transaction.max.timeout.ms`) have
- * no transaction any more that their coordinator knows of.
- */
-export const hangingForMs = 900_000;
+/** Readable durations. */
 
 /** A duration in its two largest units: "3h 20m", "4m 5s", "12s". */
 export function inWords(ms: number): string {

@@ -1,6 +1,6 @@
 /** `sluice transaction list`. */
 
-import { findHanging, listTransactions } from "../../client/admin/transactions.ts";
+import { listHangingTransactions, listTransactions } from "../../admin/transactions.ts";
 import type { Cluster } from "../../client/cluster.ts";
 import { UsageError } from "../../core/errors.ts";
 import { storedTransactionStates } from "../../protocol/records/transaction_states.ts";
@@ -9,7 +9,7 @@ import { resultFlags, withCluster } from "../connect.ts";
 import type { CliContext } from "../context.ts";
 import { choice, duration, message, multiple, option, optional, toggle } from "../options.ts";
 import { printResult } from "../output.ts";
-import { hangingForMs, inWords } from "./hanging.ts";
+import { inWords } from "./hanging.ts";
 
 export const listCommand = defineCommand({
   options: {
@@ -41,8 +41,11 @@ export const listCommand = defineCommand({
     }
     await withCluster(options, context, async (cluster) => {
       if (options.hanging) return await printHanging(cluster, context);
-      const found = await listTransactions(cluster, { states: options.states, openForMs: options.openFor });
-      await printResult(context, found, {
+      const { transactions } = await listTransactions.run(cluster, {
+        states: options.states,
+        openForMs: options.openFor,
+      });
+      await printResult(context, transactions, {
         TRANSACTION: (one) => one.transactionalId,
         STATE: (one) => one.state,
         PRODUCER: (one) => one.producerId,
@@ -54,7 +57,7 @@ export const listCommand = defineCommand({
 
 async function printHanging(cluster: Cluster, context: CliContext): Promise<void> {
   const nowMs = context.platform.clock.wallMs();
-  await printResult(context, await findHanging(cluster, null, nowMs - hangingForMs), {
+  await printResult(context, (await listHangingTransactions.run(cluster, {})).transactions, {
     TOPIC: (one) => one.topic,
     PARTITION: (one) => one.partition,
     "SINCE OFFSET": (one) => one.startOffset,

@@ -14,13 +14,5 @@ export const createCommand = defineCommand({
     ["sluice user create alice", "Asks for the password"],
     ["sluice user create app --new-password-file /run/secrets/app", "In a script"],
   ],
-  run: (options, context) =>
-    givePassword(
-      options,
-      context,
-      (exists) =>
-        exists
-          ? `there is a user "${options.name}" already; "sluice user password" sets another password`
-          : null,
-    ),
+  run: (options, context) => givePassword(options, context, "new"),
 });

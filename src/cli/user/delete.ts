@@ -1,7 +1,7 @@
 /** `sluice user delete`. */
 
 import { message } from "@optique/core/message";
-import { deleteUser } from "../../client/admin/users.ts";
+import { deleteUser } from "../../admin/access/users.ts";
 import { defineCommand } from "../command.ts";
 import { connectionFlags, withCluster } from "../connect.ts";
 import { userName } from "./flags.ts";
@@ -12,6 +12,6 @@ export const deleteCommand = defineCommand({
   description: message`Deletes a user. Its ACLs and quotas stay.`,
   examples: [["sluice user delete alice", "Delete a user"]],
   async run(options, context) {
-    await withCluster(options, context, (cluster) => deleteUser(cluster, options.name));
+    await withCluster(options, context, (cluster) => deleteUser.run(cluster, { user: options.name }));
   },
 });

@@ -1,11 +1,10 @@
 /** Shared by the user commands. */
 
-import { listUsers, setPassword } from "../../client/admin/users.ts";
+import { createUser, expectUser, setPassword } from "../../admin/access/users.ts";
 import { DEFAULT_ITERATIONS, MAX_ITERATIONS, MIN_ITERATIONS } from "../../security/sasl/scram_keys.ts";
 import type { ValuesOf } from "../command.ts";
 import { type ConnectionOptions, withCluster } from "../connect.ts";
 import type { CliContext } from "../context.ts";
-import { CommandError } from "../exit.ts";
 import { argument, integer, message, option, optional, string, withDefault } from "../options.ts";
 import { readPassword } from "../password.ts";
 
@@ -27,21 +26,20 @@ export const passwordFlags = {
   ),
 };
 
-/** Sets a user's password, unless `problemOf` returns an error about the existing or missing user. */
+/** Asks for the password of a new or an existing user, and sets it. */
 export async function givePassword(
   { name, iterations, newPasswordFile, ...connection }: ValuesOf<typeof passwordFlags> & ConnectionOptions,
   context: CliContext,
-  problemOf: (exists: boolean) => string | null,
+  expected: "new" | "existing",
 ): Promise<void> {
   await withCluster(connection, context, async (cluster) => {
-    const problem = problemOf((await listUsers(cluster)).some((user) => user.name === name));
-    if (problem !== null) throw new CommandError(problem);
+    await expectUser(cluster, name, expected);
     const password = await readPassword({
       file: newPasswordFile,
       flag: "--new-password-file",
       variable: "SLUICE_NEW_PASSWORD",
       question: `New password of ${name}: `,
     }, context);
-    await setPassword(cluster, name, { password, iterations });
+    await (expected === "new" ? createUser : setPassword).run(cluster, { user: name, password, iterations });
   });
 }

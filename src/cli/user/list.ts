@@ -1,7 +1,7 @@
 /** `sluice user list`. */
 
 import { message } from "@optique/core/message";
-import { listUsers } from "../../client/admin/users.ts";
+import { listUsers } from "../../admin/access/users.ts";
 import { defineCommand } from "../command.ts";
 import { resultFlags, withCluster } from "../connect.ts";
 import { printResult } from "../output.ts";
@@ -11,7 +11,7 @@ export const listCommand = defineCommand({
   description: message`Lists the users who log in with a password, and their mechanisms.`,
   examples: [["sluice user list", "Who there is"]],
   async run(options, context) {
-    const users = await withCluster(options, context, listUsers);
+    const { users } = await withCluster(options, context, (cluster) => listUsers.run(cluster, {}));
     await printResult(context, users, {
       USER: (one) => one.name,
       MECHANISMS: (one) => one.mechanisms.map(({ name }) => name).join(","),

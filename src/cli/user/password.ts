@@ -11,10 +11,5 @@ export const passwordCommand = defineCommand({
   description:
     message`Sets another password. Connections that are open stay open; new ones need the new password.`,
   examples: [["sluice user password alice", "Asks for the new password"]],
-  run: (options, context) =>
-    givePassword(
-      options,
-      context,
-      (exists) => exists ? null : `there is no user "${options.name}"; "sluice user create" makes one`,
-    ),
+  run: (options, context) => givePassword(options, context, "existing"),
 });

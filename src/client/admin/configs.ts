@@ -42,14 +42,18 @@ export interface ConfigEntry {
   readonly source: ConfigSource;
   readonly isReadOnly: boolean;
   readonly isSensitive: boolean;
+  /** On request. */
+  readonly documentation?: string | null;
 }
 
 /** The configs of a resource, by name. Throws `BrokerError` when there is no such resource. */
 export async function describeConfigs(
   cluster: Cluster,
   { type, name }: ConfigResource,
+  { documentation = false }: { readonly documentation?: boolean } = {},
 ): Promise<ConfigEntry[]> {
   const request = {
+    includeDocumentation: documentation,
     resources: [{ resourceType: type, resourceName: name, configurationKeys: null }],
   };
   const response = isOfOneBroker({ type, name })
@@ -63,6 +67,7 @@ export async function describeConfigs(
     source: sources[one.configSource] ?? "unknown",
     isReadOnly: one.readOnly,
     isSensitive: one.isSensitive,
+    ...documentation && { documentation: one.documentation ?? null },
   })).sort((a, b) => a.name < b.name ? -1 : 1);
 }
 

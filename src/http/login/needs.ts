@@ -3,7 +3,8 @@
 import { ResourceType } from "../../security/acl/names.ts";
 import { ClusterRight, type Right, TopicRight } from "../../security/acl/rights.ts";
 import { isRegistryPath } from "../registry/paths.ts";
-import { routes } from "../rest/routes.ts";
+import { matcherOf } from "../rest/match.ts";
+import { matchRoute } from "../rest/routes.ts";
 
 /** A right on a resource; without a name on the cluster, or on all topics. */
 export interface Need {
@@ -29,33 +30,20 @@ const pages: readonly (readonly [string, readonly Right[]])[] = [
   ["/live", ALL],
 ];
 
-interface Entry {
-  readonly method: string;
-  readonly parts: readonly string[];
-  readonly needs: readonly Right[];
-}
+const matchPage = matcherOf(pages.map(([path, needs]) => ({ method: "GET", path, needs })));
 
-const entries: readonly Entry[] = [
-  ...routes.map(({ method, path, needs }) => ({ method, parts: path.split("/"), needs })),
-  ...pages.map(([path, needs]) => ({ method: "GET", parts: path.split("/"), needs })),
-];
+/** The path parameter that names the resource of a right. */
+const NAMED_BY: Readonly<Record<number, string>> = {
+  [ResourceType.TOPIC]: "topic",
+  [ResourceType.GROUP]: "group",
+  [ResourceType.TRANSACTIONAL_ID]: "transactionalId",
+};
 
 /** All permissions that a request needs; the escapes of its path must be valid. */
 export function needsOf(method: string, pathname: string): readonly Need[] {
   // The schema registry checks permissions on topics itself, because its paths name subjects.
   if (isRegistryPath(pathname)) return [];
-  const asked = method === "HEAD" ? "GET" : method;
-  const parts = pathname.split("/").map(decodeURIComponent);
-  const entry = entries.find((one) => one.method === asked && matches(one.parts, parts));
+  const { entry, params } = matchRoute(method, pathname) ?? matchPage(method, pathname) ?? {};
   if (!entry) return UNKNOWN;
-  const nameOf = (name: string) => parts[entry.parts.indexOf(name)] ?? null;
-  return entry.needs.map((right) => {
-    if (right.resourceType === ResourceType.TOPIC) return { right, name: nameOf("{topic}") };
-    return { right, name: right.resourceType === ResourceType.GROUP ? nameOf("{group}") : null };
-  });
-}
-
-function matches(pattern: readonly string[], parts: readonly string[]): boolean {
-  return pattern.length === parts.length &&
-    pattern.every((part, index) => part === parts[index] || (part.startsWith("{") && parts[index] !== ""));
+  return entry.needs.map((right) => ({ right, name: params?.[NAMED_BY[right.resourceType] ?? ""] ?? null }));
 }

@@ -22,6 +22,10 @@ const tags = [
   { name: "Records", description: "Storing, reading, searching and following records." },
   { name: "Consumer groups", description: "Members, positions and lag." },
   { name: "Cluster", description: "Brokers, the quorum, and moves of partitions." },
+  { name: "Configs", description: "Configs of topics, groups and brokers." },
+  { name: "Access", description: "Users, ACLs and quotas." },
+  { name: "Transactions", description: "Open and hanging transactions." },
+  { name: "Streams", description: "Deployed programs and their stores." },
 ];
 
 /** The general information in the document. */

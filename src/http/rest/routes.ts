@@ -1,6 +1,7 @@
 /** All routes of the REST interface: the operations of src/admin, and those that need a resource of the server. */
 
 import { operations } from "../../admin/operations.ts";
+import { matcherOf } from "./match.ts";
 import { mount } from "./mount.ts";
 import { assignmentPlanRoute, rebalanceRoute } from "./cluster/rebalance.ts";
 import { clusterStatusRoute } from "./cluster/status.ts";
@@ -29,3 +30,5 @@ export const routes: readonly Route[] = [
   rebalanceRoute,
   queryStoreRoute,
 ];
+
+export const matchRoute = matcherOf(routes);

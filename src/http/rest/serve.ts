@@ -1,6 +1,7 @@
 /** Answers a request with a route: validates the input, calls the handler, and converts errors to problems. */
 
 import { messageOf } from "../../core/errors.ts";
+import { addTo } from "../../core/lists.ts";
 import { inOneTurn, type Loop, runSteps } from "../../core/runner.ts";
 import { pathOf } from "../origin/url.ts";
 import { jsonPieceSteps } from "../json.ts";
@@ -10,7 +11,7 @@ import { anybody, type Sender } from "../sender.ts";
 import { MAX_BODY_BYTES } from "./context.ts";
 import type { RestContext } from "./context.ts";
 import { type FieldFault, Problem, problemOf, problemResponse } from "./problem.ts";
-import type { Method, Reply, Route } from "./route.ts";
+import type { Reply, Route } from "./route.ts";
 import { InvalidValue, isOptional, sameName, type Schema, type Shape } from "../../admin/schema.ts";
 
 const JSON_TYPE = "application/json";
@@ -48,7 +49,11 @@ export class RouteServer {
     const input = {
       request,
       sender,
-      params: readTexts(route.params ?? {}, params, "path"),
+      params: readTexts(
+        route.params ?? {},
+        new Map(Object.entries(params).map(([name, text]) => [name, [text]])),
+        "path",
+      ),
       query: readTexts(route.query ?? {}, queryOf(request.url), "query"),
       body: await this.#readBody(request),
     };
@@ -65,7 +70,7 @@ export class RouteServer {
     const type = contentTypeOf(request);
     // A page of another origin can send text/plain and forms without asking; it cannot send JSON (CORS).
     if (!types.includes(type)) {
-      throw new Problem(415, `"${type}" is not what this takes; wanted ${types.join(" or ")}`, {
+      throw new Problem(415, `unsupported content type "${type}"; expected ${types.join(" or ")}`, {
         headers: { accept: types.join(", ") },
       });
     }
@@ -93,54 +98,59 @@ export function readValue<T>(schema: Schema<T>, value: unknown): T {
   } catch (error) {
     if (!(error instanceof InvalidValue)) throw error;
     const fault = { at: error.pointer, detail: error.message };
-    throw new Problem(422, `the body is not as it must be: ${`${fault.at} ${fault.detail}`.trimStart()}`, {
+    throw new Problem(422, `invalid body: ${`${fault.at} ${fault.detail}`.trimStart()}`, {
       faults: [fault],
     });
   }
 }
 
-function queryOf(url: string): Readonly<Record<string, string>> {
+/** The values of each parameter of a query. */
+function queryOf(url: string): Texts {
   const at = url.indexOf("?");
-  if (at < 0) return {};
-  const found: Record<string, string> = Object.create(null);
-  for (const [name, value] of new URLSearchParams(url.slice(at + 1))) {
-    if (name in found) throw new Problem(400, `the parameter "${name}" is there twice`);
-    found[name] = value;
+  const found = new Map<string, string[]>();
+  if (at >= 0) {
+    for (const [name, value] of new URLSearchParams(url.slice(at + 1))) {
+      addTo(found, name, value);
+    }
   }
   return found;
 }
 
-function readTexts(
-  shape: Shape,
-  given: Readonly<Record<string, string>>,
-  where: "path" | "query",
-): Record<string, unknown> {
+type Texts = ReadonlyMap<string, readonly string[]>;
+
+function readTexts(shape: Shape, given: Texts, where: "path" | "query"): Record<string, unknown> {
   const names = Object.keys(shape);
-  const texts: Record<string, string> = Object.create(null);
+  const texts = new Map<string, readonly string[]>();
   const unknown: string[] = [];
-  for (const [name, text] of Object.entries(given)) {
+  for (const [name, values] of given) {
     const known = names.includes(name) ? name : sameName(name, names);
-    if (known === undefined || (known !== name && known in given)) unknown.push(name);
-    else texts[known] = text;
+    if (known === undefined || (known !== name && given.has(known))) unknown.push(name);
+    else texts.set(known, values);
   }
   const faults: FieldFault[] = [];
   const result: Record<string, unknown> = {};
   for (const [name, schema] of Object.entries(shape)) {
     try {
-      const text = texts[name];
-      result[name] = text === undefined ? missing(schema) : schema.parse!(text);
+      result[name] = parameterOf(schema, texts.get(name));
     } catch (error) {
       if (!(error instanceof InvalidValue)) throw error;
       faults.push({ at: name, detail: error.message });
     }
   }
-  const wanted = names.length === 0 ? "" : `; wanted ${names.join(", ")}`;
-  for (const name of unknown) faults.push({ at: name, detail: `is not known here${wanted}` });
+  const expected = names.length === 0 ? "" : `; expected ${names.join(", ")}`;
+  for (const name of unknown) faults.push({ at: name, detail: `is unknown${expected}` });
   if (faults.length > 0) {
     const [first] = faults;
     throw new Problem(400, `the ${where} parameter "${first!.at}": ${first!.detail}`, { faults });
   }
   return result;
+}
+
+function parameterOf(schema: Schema<unknown>, texts: readonly string[] | undefined): unknown {
+  if (texts === undefined) return missing(schema);
+  if (schema.json["type"] === "array") return texts.flatMap((text) => schema.parse!(text));
+  if (texts.length > 1) throw new InvalidValue("is given twice");
+  return schema.parse!(texts[0]!);
 }
 
 function missing(schema: Schema<unknown>): unknown {
@@ -163,14 +173,14 @@ async function responseOf(
 }
 
 /** The response for a method that the path does not support. */
-export function otherMethod(request: Request, allowed: readonly Method[]): Response {
-  const detail = `${request.method} does nothing here; wanted ${allowed.join(" or ")}`;
+export function otherMethod(request: Request, allowed: readonly string[]): Response {
+  const detail = `the method ${request.method} is not supported here; expected ${allowed.join(" or ")}`;
   const problem = new Problem(405, detail, { headers: { allow: allowed.join(", ") } });
   return problemResponse(problem, pathOf(request.url));
 }
 
 /** The response for an unknown path. */
 export function notFound(request: Request): Response {
-  const problem = new Problem(404, "there is nothing here; /openapi.json describes what there is");
+  const problem = new Problem(404, "unknown path; /openapi.json describes all routes");
   return problemResponse(problem, pathOf(request.url));
 }

@@ -42,7 +42,7 @@ const implied: Readonly<Record<number, readonly number[]>> = {
   [Op.DESCRIBE_CONFIGS]: [Op.ALTER_CONFIGS],
 };
 
-const EVERYBODY = "User:*";
+export const EVERYBODY = "User:*";
 /** The size of the cache, which is cleared when full: clients choose the names in it. */
 const MAX_DECISIONS = 100_000;
 
@@ -122,14 +122,8 @@ export class Authorizer {
     const acls = this.#acl.about(resourceType, name);
     // An ACL for another principal counts, too: then the resource has ACLs.
     if (acls.length === 0) return this.#rules.allowsUnruled;
-    let isAllowed = false;
-    for (const acl of acls) {
-      if (!isFor(acl, subject)) continue;
-      if (acl.permissionType === PermissionType.DENY) {
-        if (acl.operation === operation || acl.operation === Op.ALL) return false;
-      } else if (covers(acl.operation, operation)) isAllowed = true;
-    }
-    return isAllowed;
+    return decidingAcl(acls.filter((acl) => isFor(acl, subject)), operation)?.permissionType ===
+      PermissionType.ALLOW;
   }
 
   /** As Kafka's `authorizeByResourceType`: implied operations do not count here. */
@@ -157,6 +151,13 @@ const ANY_NAME = "\0any";
 
 function isFor(acl: IndexedAcl, { principal, host }: Subject): boolean {
   return (acl.principal === principal || acl.principal === EVERYBODY) && matchesHost(acl.hosts, host);
+}
+
+/** The ACL that decides about an operation, among those for one client and resource: a denial, else a permission. */
+export function decidingAcl<A extends Acl>(acls: readonly A[], operation: number): A | undefined {
+  const isDenial = (acl: A) => acl.permissionType === PermissionType.DENY;
+  return acls.find((acl) => isDenial(acl) && (acl.operation === operation || acl.operation === Op.ALL)) ??
+    acls.find((acl) => !isDenial(acl) && covers(acl.operation, operation));
 }
 
 /** Whether an ACL that allows `granted` also allows `operation`. */

@@ -99,7 +99,7 @@ Deno.test("values that cannot be are refused with the option, the value and what
     ["topic create t --config a --config b", /"b" is a second file of client configs/],
     ["topic trim t", /--before/],
     ["topic create", /Wanted the name of at least one topic/],
-    ["topic alter t", /nothing to change; wanted --partitions, --config or --delete-config/],
+    ["topic alter t", /nothing to change; expected --partitions, --config or --delete-config/],
     ["consume t --from yesterday", /--from.*"yesterday" is not a position; wanted start, end/],
     ["consume t --format %x", /--format: "%x" in "%x" stands for nothing/],
     ["consume t --count 0", /--count/],

@@ -1,4 +1,4 @@
-/** How the resources of rules are written on the command line: `topic:orders`, `topic:orders-*`, `cluster`. */
+/** The resources of ACLs as people write them: `topic:orders`, `topic:orders-*`, `cluster`. */
 
 import { UsageError } from "../../core/errors.ts";
 import type { Acl } from "../../security/acl/acl.ts";
@@ -36,7 +36,7 @@ export function parseResource(text: string): ResourceWord {
   const isCluster = resourceType === ResourceType.CLUSTER;
   if (resourceType === undefined || (isCluster ? at >= 0 : name === "")) {
     throw new UsageError(
-      `"${text}" is not a resource; wanted cluster, or one of ` +
+      `"${text}" is not a resource; expected cluster, or one of ` +
         `${
           Object.keys(types).filter((one) => one !== "cluster").join(", ")
         } with a name, such as topic:orders`,

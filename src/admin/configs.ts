@@ -1,0 +1,124 @@
+/** The operations on the configs of topics, groups, one broker and all brokers. */
+
+import { alterConfigs, type ConfigResource, describeConfigs, ResourceType } from "../client/admin/configs.ts";
+import type { Cluster } from "../client/cluster.ts";
+import { mustSucceed } from "../client/errors.ts";
+import { ClusterRight, GroupRight, type Right, TopicRight } from "../security/acl/rights.ts";
+import { brokerId, changesOf, configChanges, configEntry, groupId, topicName } from "./fields.ts";
+import { operation, OperationError } from "./operation.ts";
+import { boolean, type Infer, list, type Shape, type ShapeOf, struct, withDefault } from "./schema.ts";
+
+/** The configs of a resource, sorted by name. */
+export async function configsOf(
+  cluster: Cluster,
+  resource: ConfigResource,
+  options: { documentation?: boolean } = {},
+) {
+  await findBroker(cluster, resource);
+  return await describeConfigs(cluster, resource, options);
+}
+
+/** Changes some configs of a resource. */
+export async function setConfigs(
+  cluster: Cluster,
+  resource: ConfigResource,
+  configs: Infer<typeof configChanges>,
+): Promise<void> {
+  await findBroker(cluster, resource);
+  mustSucceed(
+    `set the configs of ${nameOf(resource)}`,
+    await alterConfigs(cluster, resource, changesOf(configs)),
+  );
+}
+
+/** Requests about the configs of a broker go to that broker. */
+async function findBroker(cluster: Cluster, { type, name }: ConfigResource): Promise<void> {
+  if (type !== ResourceType.BROKER || name === "") return;
+  await cluster.refresh([]);
+  if (!cluster.brokers.has(Number(name))) {
+    throw new OperationError(
+      "missing",
+      `broker ${name} is not in the cluster's metadata: it is unknown or stopped`,
+    );
+  }
+}
+
+function nameOf({ type, name }: ConfigResource): string {
+  if (type === ResourceType.TOPIC) return `topic "${name}"`;
+  if (type === ResourceType.GROUP) return `group "${name}"`;
+  return name === "" ? "all brokers" : `broker ${name}`;
+}
+
+/** The two operations for one kind of resource. */
+function configOperations<Fields extends Shape>(kind: {
+  readonly name: string;
+  readonly noun: string;
+  readonly path: `/${string}`;
+  readonly rights: Readonly<Record<"DESCRIBE_CONFIGS" | "ALTER_CONFIGS", Right>>;
+  readonly input: Fields;
+  resourceOf(input: ShapeOf<Fields>): ConfigResource;
+}) {
+  const { name, noun, path, rights } = kind;
+  const resourceOf = (input: object) => kind.resourceOf(input as ShapeOf<Fields>);
+  const fields = kind.input as Record<never, never>;
+  return [
+    operation({
+      name: `describe${name}Configs`,
+      route: `GET ${path}/configs`,
+      tag: "Configs",
+      summary: `Lists the configs of ${noun}`,
+      needs: [rights.DESCRIBE_CONFIGS],
+      input: {
+        ...fields,
+        documentation: withDefault(boolean({ description: "Include the documentation." }), false),
+      },
+      output: struct({ configs: list(configEntry) }),
+      run: async (cluster, input) => ({ configs: await configsOf(cluster, resourceOf(input), input) }),
+    }),
+    operation({
+      name: `alter${name}Configs`,
+      route: `PATCH ${path}/configs`,
+      tag: "Configs",
+      summary: `Changes configs of ${noun}`,
+      needs: [rights.ALTER_CONFIGS],
+      input: { ...fields, configs: configChanges },
+      run: (cluster, input) => setConfigs(cluster, resourceOf(input), input.configs),
+    }),
+  ] as const;
+}
+
+export const [describeTopicConfigs, alterTopicConfigs] = configOperations({
+  name: "Topic",
+  noun: "a topic",
+  path: "/topics/{topic}",
+  rights: TopicRight,
+  input: { topic: topicName },
+  resourceOf: ({ topic }) => ({ type: ResourceType.TOPIC, name: topic }),
+});
+
+export const [describeGroupConfigs, alterGroupConfigs] = configOperations({
+  name: "Group",
+  noun: "a group",
+  path: "/consumer-groups/{group}",
+  rights: GroupRight,
+  input: { group: groupId },
+  resourceOf: ({ group }) => ({ type: ResourceType.GROUP, name: group }),
+});
+
+export const [describeBrokerConfigs, alterBrokerConfigs] = configOperations({
+  name: "Broker",
+  noun: "a broker",
+  path: "/brokers/{broker}",
+  rights: ClusterRight,
+  input: { broker: brokerId },
+  resourceOf: ({ broker }) => ({ type: ResourceType.BROKER, name: String(broker) }),
+});
+
+export const [describeClusterConfigs, alterClusterConfigs] = configOperations({
+  name: "Cluster",
+  noun: "all brokers",
+  path: "/cluster",
+  rights: ClusterRight,
+  input: {},
+  resourceOf: () => ({ type: ResourceType.BROKER, name: "" }),
+});

@@ -1,0 +1,188 @@
+/** The operations on the stream programs that are deployed to a Sluice cluster. */
+
+import type { Cluster } from "../client/cluster.ts";
+import { fetchOnce } from "../client/consumer/fetch_once.ts";
+import { EARLIEST, findOffsets } from "../client/offsets.ts";
+import { textOf } from "../core/bytes.ts";
+import { PROGRAM_LOGS_TOPIC, PROGRAMS_TOPIC } from "../protocol/records/stream_programs.ts";
+import { ClusterRight, TopicRight } from "../security/acl/rights.ts";
+import { pause, type Program, type ProgramRecord, removal } from "../stream/deploy/programs.ts";
+import { ProgramsReader, storePrograms } from "../stream/deploy/topic.ts";
+import { operation, type OperationDefinition, OperationError } from "./operation.ts";
+import {
+  boolean,
+  type Infer,
+  integer,
+  list,
+  nullable,
+  oneOf,
+  optional,
+  string,
+  struct,
+  withDefault,
+} from "./schema.ts";
+
+const LOGS = { topic: PROGRAM_LOGS_TOPIC, partition: 0 } as const;
+const FETCH_BYTES = 262_144;
+
+const program = string({
+  description: "The name of a program.",
+  minLength: 1,
+  maxLength: 100,
+  examples: ["orders"],
+});
+
+const programState = struct({
+  name: string(),
+  state: oneOf(["starting", "running", "failing", "paused"]),
+  reason: nullable(string({ description: "Why it fails." })),
+  deployedBy: nullable(string()),
+  deployedAt: string({ format: "date-time" }),
+  brokers: list(struct({
+    id: integer(),
+    state: oneOf(["starting", "running", "failing"]),
+    reason: nullable(string()),
+    lastError: nullable(string()),
+    tasks: list(string()),
+  })),
+});
+
+/** A program fails when it fails on any broker, and runs when any broker runs it. `alive` has the ids of the brokers. */
+export function stateOfProgram(program: Program, alive: ReadonlySet<number>): Infer<typeof programState> {
+  const brokers = [...program.instances].filter(([id]) => alive.has(id)).sort(([a], [b]) => a - b)
+    .map(([id, { version: _, ...status }]) => ({ id, ...status }));
+  const failing = brokers.find(({ state }) => state === "failing");
+  const { state = "starting" } = failing ?? brokers.find(({ state }) => state === "running") ?? {};
+  return {
+    name: program.name,
+    state: program.isPaused ? "paused" : state,
+    reason: program.isPaused ? null : failing?.reason ?? null,
+    deployedBy: program.deployedBy,
+    deployedAt: new Date(program.deployedMs).toISOString(),
+    brokers,
+  };
+}
+
+/** The deployed programs; null when the cluster runs none, or the client may not see their topic. */
+async function deployed(cluster: Cluster): Promise<Program[] | null> {
+  await cluster.refresh([PROGRAMS_TOPIC]);
+  return cluster.known(PROGRAMS_TOPIC) === undefined ? null : (await new ProgramsReader(cluster).read()).all;
+}
+
+export const listPrograms = operation({
+  name: "listPrograms",
+  route: "GET /programs",
+  tag: "Streams",
+  summary: "Lists the deployed programs with their state",
+  description: `The user needs READ on the topic \`${PROGRAMS_TOPIC}\`.`,
+  needs: [],
+  input: {},
+  output: struct({
+    isEnabled: boolean({ description: "Whether the brokers have `stream.deploy.enable=true`." }),
+    programs: list(programState),
+  }),
+  async run(cluster, _, caller) {
+    caller.demand(TopicRight.READ, PROGRAMS_TOPIC);
+    const programs = await deployed(cluster);
+    const alive = new Set(cluster.brokers.keys());
+    return {
+      isEnabled: programs !== null,
+      programs: programs?.map((one) => stateOfProgram(one, alive)) ?? [],
+    };
+  },
+});
+
+export const programLogs = operation({
+  name: "programLogs",
+  route: "GET /programs/{program}/logs",
+  tag: "Streams",
+  summary: "Reads the output of a deployed program",
+  description: `The user needs READ on the topic \`${PROGRAM_LOGS_TOPIC}\`.`,
+  needs: [],
+  input: {
+    program,
+    last: withDefault(
+      integer({ description: "The number of lines, from the end.", minimum: 0, maximum: 10_000 }),
+      100,
+    ),
+    offset: optional(
+      integer({ description: "Only later lines: the `nextOffset` of an earlier response.", minimum: 0 }),
+    ),
+  },
+  output: struct({
+    lines: list(
+      struct({
+        timestamp: integer({ description: "In Unix milliseconds." }),
+        broker: string(),
+        text: string(),
+      }),
+    ),
+    nextOffset: integer(),
+  }),
+  async run(cluster, { program, last, offset = 0 }, caller) {
+    caller.demand(TopicRight.READ, PROGRAM_LOGS_TOPIC);
+    const [start] = await findOffsets(cluster, [LOGS], { timestamp: EARLIEST });
+    const lines = [];
+    let nextOffset = Math.max(offset, start!);
+    while (true) {
+      const fetched = await fetchOnce(cluster, LOGS, {
+        offset: nextOffset,
+        maxWaitMs: 0,
+        maxBytes: FETCH_BYTES,
+        isolation: "read_committed",
+      });
+      for (const { key, value, headers, timestamp } of fetched.records()) {
+        if (key === null || value === null || textOf(key) !== program) continue;
+        const broker = headers.find((one) => one.key === "broker")?.value ?? new Uint8Array(0);
+        lines.push({ timestamp: Number(timestamp), broker: textOf(broker) ?? "", text: textOf(value) ?? "" });
+      }
+      lines.splice(0, Math.max(0, lines.length - last));
+      nextOffset = fetched.nextOffset;
+      if (fetched.isEmpty || nextOffset >= fetched.highWatermark) return { lines, nextOffset };
+      await cluster.options.timers.yield();
+    }
+  },
+});
+
+function programChange(
+  declaration: Pick<OperationDefinition<never, void>, "name" | "route" | "summary">,
+  recordsFor: (program: Program) => readonly ProgramRecord[],
+) {
+  return operation({
+    ...declaration,
+    tag: "Streams",
+    description: `The user also needs WRITE on the topic \`${PROGRAMS_TOPIC}\`.`,
+    needs: [ClusterRight.ALTER],
+    input: { program },
+    async run(cluster, { program }, caller) {
+      caller.demand(TopicRight.WRITE, PROGRAMS_TOPIC);
+      const found = (await deployed(cluster))?.find(({ name }) => name === program);
+      if (found === undefined) {
+        throw new OperationError(
+          "missing",
+          `no program "${program}" is deployed; "sluice stream list" shows all`,
+        );
+      }
+      await storePrograms(cluster, recordsFor(found));
+    },
+  });
+}
+
+export const pauseProgram = programChange(
+  {
+    name: "pauseProgram",
+    route: "POST /programs/{program}/pause",
+    summary: "Stops a program until it is resumed",
+  },
+  ({ name }) => [pause(name, true)],
+);
+
+export const resumeProgram = programChange(
+  { name: "resumeProgram", route: "POST /programs/{program}/resume", summary: "Runs a paused program again" },
+  ({ name }) => [pause(name, false)],
+);
+
+export const removeProgram = programChange(
+  { name: "removeProgram", route: "DELETE /programs/{program}", summary: "Stops a program and removes it" },
+  removal,
+);

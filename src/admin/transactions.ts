@@ -1,0 +1,143 @@
+/** The operations on transactions, including hanging ones, which no coordinator knows (KIP-664). */
+
+import * as client from "../client/admin/transactions.ts";
+import type { Cluster } from "../client/cluster.ts";
+import { BrokerError } from "../client/errors.ts";
+import { storedTransactionStates } from "../protocol/records/transaction_states.ts";
+import { ClusterRight, TopicRight, TransactionRight } from "../security/acl/rights.ts";
+import { partitionIndex } from "./fields.ts";
+import { operation, OperationError } from "./operation.ts";
+import { integer, list, long, nullable, oneOf, optional, string, struct } from "./schema.ts";
+
+/** The default of `transaction.max.timeout.ms`: a coordinator has ended every transaction that is silent for longer. */
+const HANGING_AFTER_MS = 900_000;
+
+const transactionalId = string({
+  description: "A transactional id.",
+  minLength: 1,
+  maxLength: 1_000,
+  examples: ["payments-1"],
+});
+
+const listing = {
+  transactionalId: string(),
+  state: string(),
+  producerId: long(),
+  coordinator: integer({ description: "The broker that coordinates it." }),
+};
+
+const hanging = {
+  topic: string(),
+  partition: partitionIndex,
+  producerId: long(),
+  producerEpoch: integer(),
+  coordinatorEpoch: integer(),
+  startOffset: integer(),
+  lastWriteMs: integer({ description: "The last write of its producer, in Unix milliseconds." }),
+};
+
+async function existingTransaction(cluster: Cluster, id: string, action: string) {
+  const found = await client.describeTransaction(cluster, id);
+  if (found === null) {
+    throw new OperationError("missing", `${action} transaction "${id}": there is no such id`);
+  }
+  return found;
+}
+
+function hangingNow(cluster: Cluster) {
+  return client.findHanging(cluster, null, cluster.options.clock.wallMs() - HANGING_AFTER_MS);
+}
+
+export const listTransactions = operation({
+  name: "listTransactions",
+  route: "GET /transactions",
+  tag: "Transactions",
+  summary: "Lists the transactional ids that the user may describe",
+  needs: [],
+  input: {
+    states: optional(list(oneOf(storedTransactionStates), { description: "Only ids in these states." })),
+    openForMs: optional(integer({
+      description: "Only transactions that began longer ago; without `states`, only open ones.",
+      minimum: 0,
+    })),
+  },
+  output: struct({ transactions: list(struct(listing)) }),
+  async run(cluster, { states = [], openForMs }, caller) {
+    const all = await client.listTransactions(cluster, { states, openForMs });
+    return { transactions: all.filter((one) => caller.has(TransactionRight.DESCRIBE, one.transactionalId)) };
+  },
+});
+
+export const describeTransaction = operation({
+  name: "describeTransaction",
+  route: "GET /transactions/{transactionalId}",
+  tag: "Transactions",
+  summary: "Describes the last transaction of a transactional id",
+  needs: [TransactionRight.DESCRIBE],
+  input: { transactionalId },
+  output: struct({
+    ...listing,
+    producerEpoch: integer(),
+    timeoutMs: integer(),
+    startMs: nullable(integer({ description: "In Unix milliseconds; null when there was no transaction." })),
+    partitions: list(struct({ topic: string(), partition: partitionIndex })),
+  }),
+  waitsFor: "coordinator",
+  async run(cluster, { transactionalId }, caller) {
+    const found = await existingTransaction(cluster, transactionalId, "describe");
+    return {
+      ...found,
+      partitions: found.partitions.filter(({ topic }) => caller.has(TopicRight.DESCRIBE, topic)),
+    };
+  },
+});
+
+export const abortTransaction = operation({
+  name: "abortTransaction",
+  route: "POST /transactions/{transactionalId}/abort",
+  tag: "Transactions",
+  summary: "Aborts the open transaction of a transactional id, and fences its producer",
+  needs: [TransactionRight.WRITE],
+  input: { transactionalId },
+  async run(cluster, { transactionalId }) {
+    // An abort takes over the id, which would create a missing one.
+    await client.abortTransaction(cluster, await existingTransaction(cluster, transactionalId, "abort"));
+  },
+});
+
+export const listHangingTransactions = operation({
+  name: "listHangingTransactions",
+  route: "GET /cluster/hanging-transactions",
+  tag: "Transactions",
+  summary: "Lists transactions that are open in a partition but unknown to their coordinator",
+  needs: [TopicRight.READ],
+  input: {},
+  output: struct({ transactions: list(struct(hanging)) }),
+  waitsFor: "coordinator",
+  run: async (cluster) => ({ transactions: await hangingNow(cluster) }),
+});
+
+export const abortHangingTransactions = operation({
+  name: "abortHangingTransactions",
+  route: "POST /cluster/hanging-transactions/abort",
+  tag: "Transactions",
+  summary: "Aborts all hanging transactions",
+  needs: [ClusterRight.ALTER, TopicRight.READ],
+  input: {},
+  output: struct({
+    transactions: list(
+      struct({ ...hanging, error: nullable(string({ description: "Null when it was aborted." })) }),
+    ),
+  }),
+  async run(cluster) {
+    const transactions = [];
+    for (const one of await hangingNow(cluster)) {
+      const error = await client.abortHanging(cluster, one).then(() => null, (error) => {
+        if (error instanceof BrokerError) return error.message;
+        throw error;
+      });
+      transactions.push({ ...one, error });
+    }
+    return { transactions };
+  },
+});

@@ -1,0 +1,36 @@
+/** Finds the route of a request. The router and the check of rights both use it, so they cannot disagree. */
+
+/** An entry with a path such as `/topics/{topic}`. */
+interface Routed {
+  readonly method: string;
+  readonly path: string;
+}
+
+export interface Match<Entry> {
+  /** Null when the path supports only other methods. */
+  readonly entry: Entry | null;
+  /** The decoded parameters of the entry's path. */
+  readonly params: Readonly<Record<string, string>>;
+  /** The methods that the path supports. */
+  readonly methods: readonly string[];
+}
+
+/** Returns a function that matches a method and a path, whose escapes must be valid; null for an unknown path. */
+export function matcherOf<Entry extends Routed>(
+  entries: readonly Entry[],
+): (method: string, path: string) => Match<Entry> | null {
+  const patterns = entries.map((entry) => ({ entry, parts: entry.path.split("/") }));
+  const byLength = Map.groupBy(patterns, ({ parts }) => parts.length);
+  return (method, path) => {
+    const given = path.split("/").map(decodeURIComponent);
+    const found =
+      byLength.get(given.length)?.filter(({ parts }) =>
+        parts.every((part, at) => part.startsWith("{") ? given[at] !== "" : part === given[at])
+      ) ?? [];
+    if (found.length === 0) return null;
+    const { entry = null, parts = [] } =
+      found.find(({ entry }) => entry.method === (method === "HEAD" ? "GET" : method)) ?? {};
+    const params = parts.flatMap((part, at) => part.startsWith("{") ? [[part.slice(1, -1), given[at]!]] : []);
+    return { entry, params: Object.fromEntries(params), methods: found.map(({ entry }) => entry.method) };
+  };
+}
