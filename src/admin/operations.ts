@@ -1,6 +1,7 @@
 /** All operations: every export of these files that `operation` has made. */
 
 import * as acls from "./access/acls.ts";
+import * as explanations from "./access/explain.ts";
 import * as quotas from "./access/quotas.ts";
 import * as users from "./access/users.ts";
 import * as configs from "./configs.ts";
@@ -20,6 +21,7 @@ const files: readonly object[] = [
   configs,
   users,
   acls,
+  explanations,
   quotas,
   transactions,
   programs,

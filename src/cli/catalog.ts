@@ -3,6 +3,7 @@
  * for a broker.
  */
 
+import type { AnyOperation } from "../admin/operation.ts";
 import { manualPages } from "../manual/pages.ts";
 import type { Command } from "./command.ts";
 import type { Group, Leaf } from "./command_tree.ts";
@@ -14,6 +15,20 @@ function command<Name extends string>(
   load: () => Promise<Readonly<Record<`${Name}Command`, Command>>>,
 ): Leaf {
   return { name, brief, load: async () => (await load())[`${name}Command`] };
+}
+
+/** A command without code of its own: its arguments, flags and columns follow from an operation. */
+function operation(
+  name: string,
+  brief: string,
+  load: () => Promise<AnyOperation>,
+  examples: Command["examples"],
+): Leaf {
+  return {
+    name,
+    brief,
+    load: async () => (await import("./operation_command.ts")).commandOf(await load(), examples),
+  };
 }
 
 function group(name: string, brief: string, commands: Group["commands"]): Group {
@@ -109,6 +124,15 @@ export const catalog: Group = {
       command("list", "List ACLs", () => import("./acl/list.ts")),
       command("add", "Allow or deny operations to a user", () => import("./acl/add.ts")),
       command("remove", "Remove ACLs", () => import("./acl/remove.ts")),
+      operation(
+        "explain",
+        "Show what a user may do, or who may use a resource",
+        async () => (await import("../admin/access/explain.ts")).explainAccess,
+        [
+          ["sluice acl explain --for alice", "What alice may do"],
+          ["sluice acl explain --resource topic:orders", "Who may use a topic"],
+        ],
+      ),
     ]),
     group("quota", "Limit the throughput and requests of clients", [
       command(

@@ -84,7 +84,9 @@ function patternText({ resourceName, patternType }: Pattern): string {
 }
 
 /** A resource as {@link parseResource} reads it. */
-export function resourceText({ resourceType, resourceName, patternType }: Acl): string {
+export function resourceText(
+  { resourceType, resourceName, patternType }: Pattern & Pick<Acl, "resourceType">,
+): string {
   if (resourceType === ResourceType.CLUSTER) return "cluster";
   const type = Object.entries(types).find(([, code]) => code === resourceType)?.[0] ?? String(resourceType);
   if (resourceName === WILDCARD && patternType === PatternType.LITERAL) return `${type}:${WILDCARD}`;

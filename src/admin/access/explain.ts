@@ -1,0 +1,111 @@
+/** The operation that answers "what may alice do" and "who may read orders", with the ACL that decides. */
+
+import { listAcls } from "../../client/admin/acls.ts";
+import { UsageError } from "../../core/errors.ts";
+import { runSteps } from "../../core/runner.ts";
+import type { PlainSteps } from "../../core/steps.ts";
+import type { Acl } from "../../security/acl/acl.ts";
+import { AclIndex, type IndexedAcl } from "../../security/acl/acl_index.ts";
+import { decidingAcl, EVERYBODY } from "../../security/acl/authorizer.ts";
+import { canonicalHost, matchesHost } from "../../security/acl/hosts.ts";
+import { AclOperation, PatternType, PermissionType, WILDCARD } from "../../security/acl/names.ts";
+import { ClusterRight, operationsOf } from "../../security/acl/rights.ts";
+import { operation } from "../operation.ts";
+import { boolean, type Infer, list, optional, string, struct } from "../schema.ts";
+import { aclResource, aclUser, operationText, ruleOf } from "./acls.ts";
+import { withoutType, withType } from "./principal.ts";
+import { parseResource, resourceText } from "./resource.ts";
+
+const decision = struct({
+  user: string(),
+  resource: string(),
+  operation: string(),
+  host: string({ description: "An address has its own entry when an ACL for that address decides." }),
+  isAllowed: boolean(),
+  rule: string({ description: "The ACL that decides, as in `allow alice read topic:orders-*`." }),
+});
+type Decision = Infer<typeof decision>;
+type Resource = Pick<Acl, "resourceType" | "resourceName" | "patternType">;
+
+export const explainAccess = operation({
+  name: "explainAccess",
+  route: "GET /acls/decisions",
+  tag: "Access",
+  summary: "Shows what a user may do, or who may use a resource, with the ACL that decides",
+  description:
+    "An operation without an entry is denied. Two configs of the brokers come on top: `super.users` may do " +
+    "everything, and `allow.everyone.if.no.acl.found` opens resources without any ACL.",
+  needs: [ClusterRight.DESCRIBE],
+  input: { user: optional(aclUser), resource: optional(aclResource) },
+  output: struct({ decisions: list(decision) }),
+  async run(cluster, { user, resource }) {
+    const { resourceName = null } = resource ?? {};
+    if (user === undefined && resourceName === null) throw new UsageError("expected a user or a resource");
+    const everything = {
+      principal: null,
+      host: null,
+      operation: AclOperation.ANY,
+      permissionType: PermissionType.ANY,
+    };
+    const acls = await listAcls(cluster, { ...parseResource("any"), ...everything });
+    const principal = user === undefined ? null : withType(user);
+    const resources = resourceName === null
+      ? acls.filter((acl) => isFor(acl, principal!))
+      : [{ ...resource!, resourceName }];
+    const steps = decisionSteps(new AclIndex(acls), resources, principal);
+    return { decisions: await runSteps(steps, { loop: cluster.options, what: "GET /acls/decisions" }) };
+  },
+});
+
+const isFor = (acl: Acl, principal: string) => acl.principal === principal || acl.principal === EVERYBODY;
+
+/** The decisions for one principal, or with null for each principal that has an ACL on the resource. */
+function* decisionSteps(
+  index: AclIndex,
+  resources: readonly Resource[],
+  only: string | null,
+): PlainSteps<Decision[]> {
+  const decisions: Decision[] = [];
+  const byText = new Map(resources.map((one) => [resourceText(one), one]));
+  for (const text of [...byText.keys()].sort()) {
+    const { resourceType, resourceName, patternType } = byText.get(text)!;
+    // A prefix stands for the names without an ACL of their own.
+    const acls = index.about(
+      resourceType,
+      patternType === PatternType.PREFIXED ? `${resourceName}\0` : resourceName,
+    );
+    for (const principal of only === null ? new Set(acls.map((acl) => acl.principal).sort()) : [only]) {
+      const own = acls.filter((acl) => isFor(acl, principal));
+      for (const operation of operationsOf[resourceType] ?? []) {
+        for (const [host, acl] of decisionsByHost(own, operation)) {
+          const { permission, user, operation: granted, resource, host: from } = ruleOf(acl);
+          decisions.push({
+            user: withoutType(principal),
+            resource: text,
+            operation: operationText(operation),
+            host,
+            isAllowed: permission === "allow",
+            rule: `${permission} ${user} ${granted} ${resource}${from === WILDCARD ? "" : ` from ${from}`}`,
+          });
+        }
+      }
+      yield;
+    }
+  }
+  return decisions;
+}
+
+/** The deciding ACL for all hosts, and for each host whose own ACL decides. */
+function decisionsByHost(acls: readonly IndexedAcl[], operation: number): Map<string, Acl> {
+  const general = decidingAcl(acls.filter(({ host }) => host === WILDCARD), operation);
+  const found = new Map<string, Acl>(general === undefined ? [] : [[WILDCARD, general]]);
+  for (const { host } of acls.filter(({ host }) => host !== WILDCARD)) {
+    const [address, bits = Infinity] = host.split("/");
+    const covers = (acl: IndexedAcl) =>
+      matchesHost(acl.hosts, canonicalHost(address!)) &&
+      Number(acl.host.split("/")[1] ?? Infinity) <= Number(bits);
+    const acl = decidingAcl(acls.filter((acl) => acl.host === WILDCARD || covers(acl)), operation);
+    if (acl !== undefined && acl.host !== WILDCARD) found.set(host, acl);
+  }
+  return found;
+}

@@ -1,0 +1,80 @@
+/** Makes a command of an operation: path fields become arguments, other input fields flags, and the output a table. */
+
+import { text } from "@optique/core/message";
+import type { Parser } from "@optique/core/parser";
+import { type AnyOperation, pathFields } from "../admin/operation.ts";
+import { InvalidValue, isOptional, type Schema, type Shape } from "../admin/schema.ts";
+import { UsageError } from "../core/errors.ts";
+import { printExact } from "../core/exact_json.ts";
+import { type Command, defineCommand } from "./command.ts";
+import { connectionFlags, resultFlags, withCluster } from "./connect.ts";
+import type { CliContext } from "./context.ts";
+import { argument, message, multiple, option, optional, toggle, valueOf } from "./options.ts";
+import { type Cell, printJson, printResult } from "./output.ts";
+
+type Row = Readonly<Record<string, unknown>>;
+
+export function commandOf(operation: AnyOperation, examples: Command["examples"]): Command {
+  const fields: Shape = operation.input;
+  const inPath = pathFields(operation);
+  const { summary, description = "", output } = operation;
+  // The prefix keeps a field such as `user` apart from the connection's option of that name.
+  const parsers = Object.entries(fields).map((
+    [name, schema],
+  ) => [`input.${name}`, parserOf(name, schema, inPath.includes(name))]);
+  return defineCommand({
+    options: Object.fromEntries(parsers) as Record<never, Parser>,
+    sharedOptions: output === undefined ? connectionFlags : resultFlags,
+    description: message`${text(`${summary}. ${description}`.replaceAll("`", "").trim())}`,
+    examples,
+    async run(options, context) {
+      const given = Object.keys(fields).map((name) => [name, (options as Row)[`input.${name}`]]);
+      const result = await withCluster(
+        options,
+        context,
+        (cluster) => operation.run(cluster, Object.fromEntries(given)),
+      );
+      if (output !== undefined) await printOutput(result, context);
+    },
+  });
+}
+
+/** `dryRun` is `dry-run`. */
+const dashed = (name: string) => name.replaceAll(/[A-Z]/g, "-$&").toLowerCase();
+
+/** `--user` is the login of every command, so the user that an operation is about is `--for`, as in `acl list`. */
+const flagOf = (name: string) => `--${name === "user" ? "for" : dashed(name)}` as const;
+
+function parserOf(name: string, schema: Schema<unknown>, isArgument: boolean): Parser {
+  const description = message`${text(String(schema.json["description"] ?? "").replaceAll("`", ""))}`;
+  if (schema.json["type"] === "boolean") return toggle(flagOf(name), description);
+  const isList = schema.json["type"] === "array";
+  const value = valueOf(dashed(name).toUpperCase() as "VALUE", (word) => {
+    try {
+      return isList ? (schema.parse!(word) as unknown[])[0] : schema.parse!(word);
+    } catch (error) {
+      throw error instanceof InvalidValue ? new UsageError(error.message) : error;
+    }
+  });
+  if (isArgument) return argument(value, { description });
+  const flag = option(flagOf(name), value, { description });
+  if (isList) return multiple(flag, { min: isOptional(schema) ? 0 : 1 });
+  return isOptional(schema) ? optional(flag) : flag;
+}
+
+/** Prints the first list of the output as a table; an output without a list is one row. */
+async function printOutput(output: Row, context: CliContext): Promise<void> {
+  if (context.isJson) return await printJson(context, output);
+  const rows: readonly Row[] = Object.values(output).find(Array.isArray) ?? [output];
+  const columns = Object.keys(rows[0] ?? {}).map((name) => [
+    dashed(name).replaceAll("-", " ").toUpperCase(),
+    (row: Row) => cellOf(row[name]),
+  ]);
+  await printResult(context, rows, Object.fromEntries(columns));
+}
+
+function cellOf(value: unknown): Cell {
+  if (value === null || value === undefined) return "-";
+  if (typeof value === "number" || typeof value === "bigint" || typeof value === "string") return value;
+  return Array.isArray(value) ? value.map(cellOf).join(",") : printExact(value);
+}
