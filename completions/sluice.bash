@@ -78,13 +78,13 @@ _sluice() {
   fi
   case $last:${typed[1]} in
     1:*) words="broker controller topic produce consume group schema config user transaction acl quota cluster certificate log stream bench doctor context demo help completions --help --version" ;;
-    2:topic) words="create list describe alter delete trim accept-loss --help" ;;
+    2:topic) words="create list describe producers alter delete trim accept-loss --help" ;;
     2:group) words="list describe reset delete export import --help" ;;
     2:schema) words="list show register check compatibility mode delete export import --help" ;;
     2:config) words="list get set --help" ;;
     2:user) words="create list password delete --help" ;;
     2:transaction) words="list describe abort --help" ;;
-    2:acl) words="list add remove --help" ;;
+    2:acl) words="list add remove explain --help" ;;
     2:quota) words="list add remove --help" ;;
     2:cluster) words="status quorum reassign disks elect drain remove recover handover balance features upgrade log-level --help" ;;
     2:log) words="dump verify --help" ;;
@@ -193,6 +193,22 @@ __sluice_words() {
         -o | --output) words="table json" ;;
         *) case $cur in
           -*) words="--all-configs --storage -b --bootstrap --timeout --config --command-config --set --ca --user --password-file --cert -o --output --heads -h --help" ;;
+          *) names=$(__sluice_names topic) ;;
+        esac ;;
+      esac ;;
+    "topic producers")
+      case $prev in
+        -b | --bootstrap) : ;;
+        --timeout) : ;;
+        --config | --command-config) : ;;
+        --set) : ;;
+        --ca) : ;;
+        --user) : ;;
+        --password-file) : ;;
+        --cert) : ;;
+        -o | --output) words="table json" ;;
+        *) case $cur in
+          -*) words="-b --bootstrap --timeout --config --command-config --set --ca --user --password-file --cert -o --output --heads -h --help" ;;
           *) names=$(__sluice_names topic) ;;
         esac ;;
       esac ;;
@@ -787,6 +803,23 @@ __sluice_words() {
         *) case $cur in
           -*) words="--host -b --bootstrap --timeout --config --command-config --set --ca --user --password-file --cert -o --output --heads -h --help" ;;
           *) : ;;
+        esac ;;
+      esac ;;
+    "acl explain")
+      case $prev in
+        --for) names=$(__sluice_names user) ;;
+        --resource) : ;;
+        -b | --bootstrap) : ;;
+        --timeout) : ;;
+        --config | --command-config) : ;;
+        --set) : ;;
+        --ca) : ;;
+        --user) : ;;
+        --password-file) : ;;
+        --cert) : ;;
+        -o | --output) words="table json" ;;
+        *) case $cur in
+          -*) words="--for --resource -b --bootstrap --timeout --config --command-config --set --ca --user --password-file --cert -o --output --heads -h --help" ;;
         esac ;;
       esac ;;
     "quota list")

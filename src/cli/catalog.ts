@@ -50,6 +50,12 @@ export const catalog: Group = {
         "Show partitions, offsets, sizes and configs",
         () => import("./topic/describe.ts"),
       ),
+      operation(
+        "producers",
+        "List the producers that have written to a topic",
+        async () => (await import("../admin/topics/describe.ts")).listProducers,
+        [["sluice topic producers orders", "Producer ids with their last write"]],
+      ),
       command("alter", "Change configs or add partitions", () => import("./topic/alter.ts")),
       command("delete", "Delete topics with all their records", () => import("./topic/delete.ts")),
       command("trim", "Remove old records", () => import("./topic/trim.ts")),

@@ -161,7 +161,9 @@ async function transactions(ask: Operator): Promise<void> {
   const { transactions: [{ transactionalId }] } = await ask.done("GET", "/transactions");
   const path = `/transactions/${transactionalId}`;
   await ask.shows(path, ({ state }) => state, "CompleteCommit");
-  const { producerEpoch } = await ask.done("GET", path);
+  const { producerId, producerEpoch } = await ask.done("GET", path);
+  const { producers } = await ask.done("GET", "/topics/ops/producers");
+  assert.equal(producers.find((one: Body) => one.partition === 1).producerId, producerId);
   await ask.done("POST", `${path}/abort`, {});
   await ask.shows(path, (one) => one.producerEpoch > producerEpoch, true);
   await ask.refused(404, "POST", "/transactions/unknown/abort", {});

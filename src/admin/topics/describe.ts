@@ -2,11 +2,13 @@
 
 import { describeConfigs, ResourceType } from "../../client/admin/configs.ts";
 import { countsOf, listTopics as topicsOf } from "../../client/admin/topics.ts";
+import { askLeaders, partitionFinder } from "../../client/leaders.ts";
+import { describeProducers } from "../../protocol/messages/61_describe_producers.ts";
 import { TopicRight } from "../../security/acl/rights.ts";
 import { configEntry, partitionIndex, topicName } from "../fields.ts";
 import { operation } from "../operation.ts";
-import { boolean, integer, list, named, string, struct, withDefault } from "../schema.ts";
-import { freshPartition, freshTopic, partitionState, partitionStates } from "./partitions.ts";
+import { boolean, integer, list, long, named, nullable, string, struct, withDefault } from "../schema.ts";
+import { freshPartition, freshTopic, partitionsOf, partitionState, partitionStates } from "./partitions.ts";
 
 const topicSummary = named(
   "TopicSummary",
@@ -78,5 +80,46 @@ export const describePartition = operation({
   async run(cluster, { topic, partition }) {
     const [state] = await partitionStates(cluster, topic, [await freshPartition(cluster, topic, partition)]);
     return state!;
+  },
+});
+
+export const listProducers = operation({
+  name: "listProducers",
+  route: "GET /topics/{topic}/producers",
+  tag: "Topics",
+  summary: "Lists the idempotent and transactional producers that have written to a topic",
+  description: "Brokers do not track other producers, and drop idle ones after `producer.id.expiration.ms`.",
+  needs: [TopicRight.READ],
+  input: { topic: topicName },
+  output: struct({
+    producers: list(struct({
+      partition: partitionIndex,
+      producerId: long(),
+      producerEpoch: integer(),
+      lastSequence: integer(),
+      lastTimestamp: long({ description: "Of its last record, in Unix milliseconds." }),
+      transactionStartOffset: nullable(integer({ description: "Null without an open transaction." })),
+    })),
+  }),
+  async run(cluster, { topic }) {
+    const places = await partitionsOf(cluster, topic);
+    const found = await askLeaders(cluster, places, {
+      action: "list the producers",
+      async ask(brokerId, led) {
+        const { topics } = await cluster.send(brokerId, describeProducers, {
+          topics: [{ name: topic, partitionIndexes: led.map(({ partition }) => partition) }],
+        });
+        return led.map(partitionFinder(topics)).map((one) => one && { ...one, result: one.activeProducers });
+      },
+    });
+    const producers = places.flatMap(({ partition }, index) =>
+      found[index]!.map((
+        { producerId, producerEpoch, lastSequence, lastTimestamp, currentTxnStartOffset },
+      ) => ({
+        ...{ partition, producerId, producerEpoch, lastSequence, lastTimestamp },
+        transactionStartOffset: currentTxnStartOffset < 0 ? null : currentTxnStartOffset,
+      }))
+    );
+    return { producers };
   },
 });
