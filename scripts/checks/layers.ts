@@ -57,6 +57,9 @@ const layer = (path: string) => layerOf(path.slice("src/".length));
 /** A file that answers one API, such as `src/broker/handlers/00_produce.ts`. */
 const isHandler = (path: string) => /\/handlers\/\d\d_\w+\.ts$/.test(path);
 
+/** The command whose folder has a file; null for all other files. */
+const commandOf = (path: string) => /^src\/cli\/(?!shared\/)(\w+)\//.exec(path)?.[1] ?? null;
+
 /** What is wrong with one import, or null. */
 export function importProblem({ from, to }: Import): string | null {
   if (from === "main.ts") {
@@ -68,6 +71,10 @@ export function importProblem({ from, to }: Import): string | null {
   if (!inSrc(from)) return null;
   if (!inSrc(to)) return `src imports ${to}, which does not ship`;
   if (isHandler(from) && isHandler(to)) return `a handler imports another one (${to})`;
+  const command = commandOf(to);
+  if (command !== null && command !== commandOf(from) && /^src\/cli\/\w+\//.test(from)) {
+    return `imports from the folder of the command "${command}" (${to}); shared code belongs in src/cli/shared`;
+  }
   const fromLayer = layer(from);
   const toLayer = layer(to);
   if (fromLayer === null || toLayer === null || fromLayer === toLayer) return null;

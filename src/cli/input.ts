@@ -6,8 +6,8 @@ import { isFields, parseExact } from "../core/exact_json.ts";
 import { notJson } from "../core/text_file.ts";
 import type { CliContext } from "./context.ts";
 import { message, option, optional, string } from "./options.ts";
-import { withoutMark } from "./produce/byte_order_mark.ts";
-import { type ByteSource, LineReader, TOO_LONG } from "./produce/lines.ts";
+import { withoutMark } from "./shared/records/byte_order_mark.ts";
+import { type ByteSource, LineReader, TOO_LONG } from "./shared/records/lines.ts";
 
 export const fileFlag = optional(option("-f", "--file", string({ metavar: "FILE" }), {
   description: message`Read a file instead of standard input.`,

@@ -3,7 +3,7 @@
 import { storeSettings } from "../node/store_settings.ts";
 import type { ObjectStore } from "../tier/object_store.ts";
 import { openStore } from "../tier/open_store.ts";
-import { loadFlags } from "./broker/settings.ts";
+import { loadFlags } from "./shared/node/settings.ts";
 import type { ValuesOf } from "./command.ts";
 import type { CliContext } from "./context.ts";
 import { message, multiple, option, optional, pair, string } from "./options.ts";

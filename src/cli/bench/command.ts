@@ -2,7 +2,7 @@
 
 import { defineCommand, type ValuesOf } from "../command.ts";
 import { argument, duration, integer, message, option, optional, string, withDefault } from "../options.ts";
-import { producerFlags, recordRate } from "../produce/producer_flags.ts";
+import { producerFlags, recordRate } from "../shared/records/producer_flags.ts";
 import { type ConnectionOptions, resultFlags } from "../connect.ts";
 
 const flags = {

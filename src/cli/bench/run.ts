@@ -10,7 +10,7 @@ import { type CliContext, complain, ExitCode } from "../context.ts";
 import { type Interrupts, listenForInterrupts } from "../interrupt.ts";
 import { printResult } from "../output.ts";
 import { chosenPartitions } from "../partitions.ts";
-import { producerOptions } from "../produce/producer_flags.ts";
+import { producerOptions } from "../shared/records/producer_flags.ts";
 import type { BenchOptions } from "./command.ts";
 import { Latencies } from "./latencies.ts";
 

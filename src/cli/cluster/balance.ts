@@ -6,9 +6,9 @@ import { defineCommand } from "../command.ts";
 import { resultFlags, withCluster } from "../connect.ts";
 import { ExitCode, tell } from "../context.ts";
 import { integer, message, option, optional, toggle } from "../options.ts";
-import { moveFlags } from "./flags.ts";
-import { movePartitions } from "./move_partitions.ts";
-import { movesOfPlan, printMoves, tellPlan } from "./moves.ts";
+import { moveFlags } from "../shared/moves/flags.ts";
+import { movePartitions } from "../shared/moves/move_partitions.ts";
+import { movesOfPlan, printMoves, tellPlan } from "../shared/moves/moves.ts";
 
 export const balanceCommand = defineCommand({
   options: {

@@ -13,8 +13,8 @@ import { sum } from "../../core/lists.ts";
 import { ErrorCode } from "../../protocol/error_codes.ts";
 import { type CliContext, ExitCode } from "../context.ts";
 import { exitCodeForOutcomes } from "../refused.ts";
-import type { MoveOptions } from "./move_partitions.ts";
-import { waitForEnd } from "./waiting.ts";
+import type { MoveOptions } from "../shared/moves/move_partitions.ts";
+import { waitForEnd } from "../shared/moves/waiting.ts";
 
 /** Starts moves; waits for their end with a throttle or on request. Resolves with the exit code. */
 export async function moveBetweenDisks(

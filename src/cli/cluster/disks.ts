@@ -10,8 +10,8 @@ import { ExitCode } from "../context.ts";
 import { message, multiple, option, valueOf } from "../options.ts";
 import { printResult, sizeCell } from "../output.ts";
 import { moveBetweenDisks } from "./disk_moves.ts";
-import { moveFlags } from "./flags.ts";
-import { checkBrokers } from "./move_partitions.ts";
+import { moveFlags } from "../shared/moves/flags.ts";
+import { checkBrokers } from "../shared/moves/move_partitions.ts";
 
 /** `TOPIC:PARTITION=BROKER:DIRECTORY` */
 export function parseDirectoryWanted(text: string): DirectoryWanted {

@@ -13,7 +13,7 @@ import { message, multiple, option, toggle, valueOf } from "../options.ts";
 import { printResult } from "../output.ts";
 import { chosenPartitions } from "../partitions.ts";
 import { exitCodeForOutcomes } from "../refused.ts";
-import { anyTopicNames } from "../topic/names.ts";
+import { anyTopicNames } from "../shared/topic_names.ts";
 
 /** `TOPIC:PARTITION`. */
 export function parsePartition(text: string): TopicPartition {

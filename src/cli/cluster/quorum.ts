@@ -5,8 +5,6 @@ import {
   type ControllerEndpoint,
   describeQuorum,
   type QuorumDescription,
-  type QuorumReplica,
-  removeVoter,
 } from "../../client/admin/quorum.ts";
 import type { Cluster } from "../../client/cluster.ts";
 import { UsageError } from "../../core/errors.ts";
@@ -19,7 +17,8 @@ import { printJson, printTable, tableOf } from "../output.ts";
 import { styleFor } from "../style.ts";
 import { formatAddress } from "../../platform/address.ts";
 import type { Address } from "../../platform/network.ts";
-import { roleOf } from "./overview_output.ts";
+import { roleOf } from "../shared/moves/overview_output.ts";
+import { idsOf, removeFromQuorum } from "../shared/moves/take_out.ts";
 
 export const quorumCommand = defineCommand({
   options: {
@@ -73,24 +72,6 @@ async function add(cluster: Cluster, node: number, at: Address | undefined): Pro
     throw new CommandError(`where does controller ${node} listen? Wanted --address HOST:PORT`);
   }
   await addVoter(cluster, replica, [endpoint]);
-}
-
-/** Takes the vote from a node. Throws when it has none, or is the last that has one. */
-export async function removeFromQuorum(cluster: Cluster, node: number): Promise<void> {
-  const quorum = await describeQuorum(cluster);
-  const voters = quorum.replicas.filter((one) => one.isVoter);
-  const replica = voters.find((one) => one.id === node);
-  if (replica === undefined) {
-    throw new CommandError(`node ${node} has no vote; wanted one of ${idsOf(quorum, (one) => one.isVoter)}`);
-  }
-  if (voters.length === 1) {
-    throw new CommandError(`node ${node} is the only voter: without it there would be no controller`);
-  }
-  await removeVoter(cluster, replica);
-}
-
-function idsOf({ replicas }: QuorumDescription, filter: (replica: QuorumReplica) => boolean): string {
-  return replicas.filter(filter).map((one) => one.id).join(", ") || "none, as there is none";
 }
 
 async function show(quorum: QuorumDescription, context: CliContext): Promise<void> {

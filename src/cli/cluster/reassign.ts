@@ -18,8 +18,8 @@ import { message, multiple, option, optional, string, toggle } from "../options.
 import { counted } from "../output.ts";
 import { exitCodeForOutcomes } from "../refused.ts";
 import { moveBetweenDisks } from "./disk_moves.ts";
-import { moveFlags } from "./flags.ts";
-import { checkBrokers, endThrottle, movePartitions, waitForMoves } from "./move_partitions.ts";
+import { moveFlags } from "../shared/moves/flags.ts";
+import { checkBrokers, endThrottle, movePartitions, waitForMoves } from "../shared/moves/move_partitions.ts";
 import {
   type Move,
   movesTo,
@@ -28,7 +28,7 @@ import {
   printMoves,
   replicasWanted,
   summaryOfMoves,
-} from "./moves.ts";
+} from "../shared/moves/moves.ts";
 
 const flags = {
   partitions: multiple(option("-p", "--partition", replicasWanted, {

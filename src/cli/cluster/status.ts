@@ -7,7 +7,7 @@ import { type CliContext, ExitCode, steer } from "../context.ts";
 import { listenForInterrupts } from "../interrupt.ts";
 import { duration, message, option, optional } from "../options.ts";
 import { printJson } from "../output.ts";
-import { printOverview } from "./overview_output.ts";
+import { printOverview } from "../shared/moves/overview_output.ts";
 
 const flags = {
   watch: optional(option("-w", "--watch", duration, {

@@ -2,7 +2,7 @@
 
 import { topicTable } from "../../config/table.ts";
 import type { Group, Leaf } from "../command_tree.ts";
-import { docsOf, type OptionDocs } from "../help/parser_docs.ts";
+import { docsOf, type OptionDocs } from "../shared/parser_docs.ts";
 
 /** How to complete the value of an option or an argument. */
 export type Values =

@@ -15,9 +15,9 @@ import {
   withDefault,
 } from "../options.ts";
 import { position } from "../position.ts";
-import { formatOrPlace, type Short, template } from "./format_values.ts";
-import { parseUrl } from "../schema/registry_url.ts";
-import { topicNames } from "../topic/names.ts";
+import { formatOrPlace, type Short, template } from "../shared/records/format_values.ts";
+import { parseUrl } from "../shared/schemas/registry_url.ts";
+import { topicNames } from "../shared/topic_names.ts";
 import { groupFlags } from "./group_flags.ts";
 
 const flags = {

@@ -16,9 +16,9 @@ import {
 import { MAX_JSON_BYTES } from "../../schemas/schema.ts";
 import type { RecordPart } from "../../schemas/wire_format.ts";
 import { type CliContext, sayLine } from "../context.ts";
-import { openSchemasLater } from "../schema/later_sources.ts";
+import { openSchemasLater } from "../shared/schemas/later_sources.ts";
 import type { ConsumeOptions } from "./command.ts";
-import type { RecordPrinter } from "./format.ts";
+import type { RecordPrinter } from "../shared/records/format.ts";
 
 const OUTPUT_BYTES = 256 * 1024;
 /** How long records wait for their schemas, in milliseconds. */
@@ -89,7 +89,7 @@ export class RecordOutput {
         } or a schema file`,
       );
     }
-    const { schemaOfFile } = await import("../schema/file_schema.ts");
+    const { schemaOfFile } = await import("../shared/schemas/file_schema.ts");
     return (await schemaOfFile(text, this.#schemas.fence, this.#context)).schema;
   }
 

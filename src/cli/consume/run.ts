@@ -16,7 +16,7 @@ import { type Interrupts, listenForInterrupts } from "../interrupt.ts";
 import { chosenPartitions, matchingTopics } from "../partitions.ts";
 import { absolutePosition } from "../position.ts";
 import type { ConsumeOptions } from "./command.ts";
-import { type RecordPrinter, recordPrinter } from "./format.ts";
+import { type RecordPrinter, recordPrinter } from "../shared/records/format.ts";
 import { lookAgain } from "./later_topics.ts";
 import { RecordOutput, tellReset } from "./output.ts";
 import { defaultPosition, endOfWaiting, hasEnds, isolationOf } from "./start.ts";

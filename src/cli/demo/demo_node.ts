@@ -5,8 +5,8 @@
 
 import { assert } from "../../core/assert.ts";
 import type { Process } from "../../platform/process.ts";
-import { runBroker } from "../broker/run.ts";
-import { loadFlags } from "../broker/settings.ts";
+import { runBroker } from "../shared/node/run.ts";
+import { loadFlags } from "../shared/node/settings.ts";
 import { type CliContext, ExitCode } from "../context.ts";
 import { KeptProcess } from "../kept_process.ts";
 import { linesOf } from "../../platform/lines.ts";

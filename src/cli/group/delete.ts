@@ -7,7 +7,7 @@ import { defineCommand } from "../command.ts";
 import { connectionFlags, withCluster } from "../connect.ts";
 import { complain, tell } from "../context.ts";
 import { message, toggle } from "../options.ts";
-import { groupNames } from "./names.ts";
+import { groupNames } from "../shared/group_names.ts";
 
 export const deleteCommand = defineCommand({
   options: {

@@ -10,7 +10,7 @@ import { resultFlags, withCluster } from "../connect.ts";
 import { type CliContext, complain, print } from "../context.ts";
 import { counted, printJson, printTable, tableOf } from "../output.ts";
 import { styleFor } from "../style.ts";
-import { groupNames, shortMemberId, shortPartitions } from "./names.ts";
+import { groupNames, shortMemberId, shortPartitions } from "../shared/group_names.ts";
 
 export const describeCommand = defineCommand({
   options: { names: groupNames },

@@ -10,7 +10,7 @@ import { say } from "../context.ts";
 import { argument, message, multiple, option, string, toggle } from "../options.ts";
 import { printResult } from "../output.ts";
 import { absolutePosition } from "../position.ts";
-import { chosenTopic } from "./names.ts";
+import { chosenTopic } from "../shared/group_names.ts";
 import { resetPosition } from "./reset_position.ts";
 
 const flags = {

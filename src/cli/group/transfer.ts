@@ -11,7 +11,7 @@ import { print, tell } from "../context.ts";
 import { CommandError } from "../exit.ts";
 import { fileFlag, readImport } from "../input.ts";
 import { message, toggle } from "../options.ts";
-import { groupNames } from "./names.ts";
+import { groupNames } from "../shared/group_names.ts";
 
 export const exportCommand = defineCommand({
   options: { names: groupNames },

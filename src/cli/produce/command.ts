@@ -19,8 +19,8 @@ import {
   valueOf,
   withDefault,
 } from "../options.ts";
-import { parseUrl } from "../schema/registry_url.ts";
-import { producerFlags, recordRate } from "./producer_flags.ts";
+import { parseUrl } from "../shared/schemas/registry_url.ts";
+import { producerFlags, recordRate } from "../shared/records/producer_flags.ts";
 
 const separator = valueOf("TEXT", (text) => {
   if (text !== "") return parseEscapes(text);

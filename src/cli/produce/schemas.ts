@@ -9,10 +9,10 @@ import { SchemaError } from "../../schemas/schema.ts";
 import type { RecordPart } from "../../schemas/wire_format.ts";
 import { type CliContext, sayLine } from "../context.ts";
 import { CommandError } from "../exit.ts";
-import { schemaOfFile } from "../schema/file_schema.ts";
-import { openSchemasLater } from "../schema/later_sources.ts";
+import { schemaOfFile } from "../shared/schemas/file_schema.ts";
+import { openSchemasLater } from "../shared/schemas/later_sources.ts";
 import type { ProduceOptions } from "./command.ts";
-import { type Draft, JsonPart } from "./json_record.ts";
+import { type Draft, JsonPart } from "../shared/records/json_record.ts";
 
 const PARTY = "produce";
 

@@ -3,9 +3,9 @@
 import { defineCommand } from "../command.ts";
 import { tell } from "../context.ts";
 import { message, toggle } from "../options.ts";
-import { openRegistry, registryFlags } from "./registry.ts";
-import { RegistryRefusal } from "./registry_client.ts";
-import { subject, version, versionsPath } from "./schemas.ts";
+import { openRegistry, registryFlags } from "../shared/schemas/registry.ts";
+import { RegistryRefusal } from "../shared/schemas/registry_client.ts";
+import { subject, version, versionsPath } from "../shared/schemas/schemas.ts";
 
 /** The subject or version is deleted, but not permanently. */
 const DELETED_ALREADY: readonly number[] = [40404, 40406];

@@ -3,8 +3,8 @@
 import { defineCommand } from "../command.ts";
 import { argument, message, optional, string, toggle } from "../options.ts";
 import { outputFlags, printResult } from "../output.ts";
-import { openRegistry, registryFlags } from "./registry.ts";
-import { schemasOf } from "./schemas.ts";
+import { openRegistry, registryFlags } from "../shared/schemas/registry.ts";
+import { schemasOf } from "../shared/schemas/schemas.ts";
 
 export const listCommand = defineCommand({
   options: {

@@ -5,9 +5,9 @@ import { defineCommand } from "../command.ts";
 import { print, tell } from "../context.ts";
 import { CommandError } from "../exit.ts";
 import { message, toggle } from "../options.ts";
-import { openRegistry, registryFlags } from "./registry.ts";
-import { RegistryRefusal } from "./registry_client.ts";
-import { bodyOf, schemaFlags, versionsPath } from "./schemas.ts";
+import { openRegistry, registryFlags } from "../shared/schemas/registry.ts";
+import { RegistryRefusal } from "../shared/schemas/registry_client.ts";
+import { bodyOf, schemaFlags, versionsPath } from "../shared/schemas/schemas.ts";
 
 /** Nothing is there that a schema could not be compatible with. */
 const NO_SUBJECT = 40401;

@@ -7,8 +7,8 @@ import { defineCommand } from "../command.ts";
 import { type CliContext, print, tell } from "../context.ts";
 import { argument, choice, message, option, optional, string, toggle } from "../options.ts";
 import { outputFlags, printJson } from "../output.ts";
-import { openRegistry, registryFlags, type RegistryOptions } from "./registry.ts";
-import { RegistryRefusal } from "./registry_client.ts";
+import { openRegistry, registryFlags, type RegistryOptions } from "../shared/schemas/registry.ts";
+import { RegistryRefusal } from "../shared/schemas/registry_client.ts";
 
 /** Nothing was set. */
 const NOT_SET = 40401;

@@ -6,9 +6,9 @@ import { defineCommand } from "../command.ts";
 import { print } from "../context.ts";
 import { argument, integer, message, option, optional, string } from "../options.ts";
 import { outputFlags, printJson } from "../output.ts";
-import { openRegistry, registryFlags } from "./registry.ts";
-import type { SchemaEntry } from "./registry_client.ts";
-import { version, versionsPath } from "./schemas.ts";
+import { openRegistry, registryFlags } from "../shared/schemas/registry.ts";
+import type { SchemaEntry } from "../shared/schemas/registry_client.ts";
+import { version, versionsPath } from "../shared/schemas/schemas.ts";
 
 export const showCommand = defineCommand({
   options: {

@@ -6,9 +6,9 @@ import { defineCommand } from "../command.ts";
 import { print, tell } from "../context.ts";
 import { fileFlag, readImport } from "../input.ts";
 import { argument, message, optional, string } from "../options.ts";
-import { openRegistry, registryFlags } from "./registry.ts";
-import { type RegistryClient, RegistryRefusal, type SchemaEntry } from "./registry_client.ts";
-import { schemasOf, versionsPath } from "./schemas.ts";
+import { openRegistry, registryFlags } from "../shared/schemas/registry.ts";
+import { type RegistryClient, RegistryRefusal, type SchemaEntry } from "../shared/schemas/registry_client.ts";
+import { schemasOf, versionsPath } from "../shared/schemas/schemas.ts";
 
 const NO_MODE = 40409;
 

@@ -21,7 +21,7 @@ import { topologyOf } from "../../stream/subtopologies.ts";
 import { storedText, valueOfStored } from "../../stream/values.ts";
 import { parseAddresses } from "../connect.ts";
 import { type CliContext, sayLine } from "../context.ts";
-import { parseUrl } from "../schema/registry_url.ts";
+import { parseUrl } from "../shared/schemas/registry_url.ts";
 import { checkedApplicationId, type InstanceOptions, withInstance, withStreamConfig } from "./instance.ts";
 
 const CONNECT_TIMEOUT_MS = 10_000;

@@ -12,8 +12,8 @@ import { type RecordPart, schemaDataOf, type SchemaName } from "../../schemas/wi
 import { jsonOf } from "../../stream/values.ts";
 import { withCluster } from "../connect.ts";
 import { type CliContext, sayLine } from "../context.ts";
-import { JsonPart, jsonRecord } from "../produce/json_record.ts";
-import type { RegistryOptions } from "../schema/registry.ts";
+import { JsonPart, jsonRecord } from "../shared/records/json_record.ts";
+import type { RegistryOptions } from "../shared/schemas/registry.ts";
 import { registryOf } from "./schemas.ts";
 
 const DIGITS_AS_TEXT = /"-?\d{1,20}"/;

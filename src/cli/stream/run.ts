@@ -12,7 +12,7 @@ import { type CliContext, complain, ExitCode, sayLine } from "../context.ts";
 import { CommandError } from "../exit.ts";
 import { listenForInterrupts } from "../interrupt.ts";
 import { checkedApplicationId, withInstance, withStreamConfig } from "./instance.ts";
-import { KeptProgram } from "./kept_program.ts";
+import { KeptProgram } from "../shared/programs/kept_program.ts";
 import { callsIn, loadProgram, placed } from "./load_program.ts";
 import type { StreamRunOptions } from "./run_command.ts";
 

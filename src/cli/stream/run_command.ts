@@ -14,7 +14,7 @@ import {
   toggle,
   valueOf,
 } from "../options.ts";
-import { parseUrl } from "../schema/registry_url.ts";
+import { parseUrl } from "../shared/schemas/registry_url.ts";
 
 export const idleTimeoutFlag = optional(option("--idle-timeout", duration, {
   description:

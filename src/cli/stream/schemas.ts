@@ -8,8 +8,8 @@ import type { Schema } from "../../schemas/schema.ts";
 import { RegistryOutage, type SchemaRegistry } from "../../stream/schemas.ts";
 import { type CliContext, ExitCode } from "../context.ts";
 import { CommandError } from "../exit.ts";
-import type { RegistryOptions } from "../schema/registry.ts";
-import { openSchemasLater } from "../schema/later_sources.ts";
+import type { RegistryOptions } from "../shared/schemas/registry.ts";
+import { openSchemasLater } from "../shared/schemas/later_sources.ts";
 
 /** Opened with the first record that needs it. */
 export function registryOf(

@@ -9,7 +9,7 @@ import { integer, message, option, toggle, withDefault } from "../options.ts";
 import { counted, outputFlags, printJson } from "../output.ts";
 import { exitCodeForOutcomes } from "../refused.ts";
 import { configFlag, splitConfigs } from "./config_flags.ts";
-import { topicNames } from "./names.ts";
+import { topicNames } from "../shared/topic_names.ts";
 
 export const createCommand = defineCommand({
   options: {

@@ -7,7 +7,7 @@ import { connectionFlags, withCluster } from "../connect.ts";
 import { tell } from "../context.ts";
 import { message, toggle } from "../options.ts";
 import { exitCodeForOutcomes } from "../refused.ts";
-import { topicNames } from "./names.ts";
+import { topicNames } from "../shared/topic_names.ts";
 
 export const deleteCommand = defineCommand({
   options: {

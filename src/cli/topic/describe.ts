@@ -9,7 +9,7 @@ import { type CliContext, print } from "../context.ts";
 import { message, toggle } from "../options.ts";
 import { printJson, printTable, sizeCell, tableOf } from "../output.ts";
 import { styleFor } from "../style.ts";
-import { topicNames } from "./names.ts";
+import { topicNames } from "../shared/topic_names.ts";
 import { printStorage, storageJson, storageOfTopics } from "./storage.ts";
 
 const flags = {

@@ -7,7 +7,7 @@ import { addTo } from "../../core/lists.ts";
 import { defineCommand } from "../command.ts";
 import { resultFlags, withCluster } from "../connect.ts";
 import { complain } from "../context.ts";
-import { shortPartitions } from "../group/names.ts";
+import { shortPartitions } from "../shared/group_names.ts";
 import { message, someArguments, string } from "../options.ts";
 import { printResult } from "../output.ts";
 import { inWords } from "./hanging.ts";

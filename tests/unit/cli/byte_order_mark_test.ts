@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { withoutMark } from "../../../src/cli/produce/byte_order_mark.ts";
+import { withoutMark } from "../../../src/cli/shared/records/byte_order_mark.ts";
 
 /** What comes through of bytes that arrive in these pieces. */
 function readAll(...pieces: number[][]): Promise<number[]> {

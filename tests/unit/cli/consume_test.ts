@@ -1,11 +1,11 @@
 /** `sluice consume`: from records to text. */
 
 import assert from "node:assert/strict";
-import { recordPrinter } from "../../../src/cli/consume/format.ts";
+import { recordPrinter } from "../../../src/cli/shared/records/format.ts";
 import { parseEscapes } from "../../../src/cli/escapes.ts";
 import { main } from "../../../src/cli/main.ts";
 import { absolutePosition, parsePosition } from "../../../src/cli/position.ts";
-import { jsonRecord } from "../../../src/cli/produce/json_record.ts";
+import { jsonRecord } from "../../../src/cli/shared/records/json_record.ts";
 import { ByteWriter, encodeUtf8 } from "../../../src/core/bytes.ts";
 import { UsageError } from "../../../src/core/errors.ts";
 import { BatchBuilder } from "../../../src/records/batch_builder.ts";

@@ -2,8 +2,8 @@
 
 import assert from "node:assert/strict";
 import fc from "fast-check";
-import { jsonRecord } from "../../../src/cli/produce/json_record.ts";
-import { LineReader, TOO_LONG } from "../../../src/cli/produce/lines.ts";
+import { jsonRecord } from "../../../src/cli/shared/records/json_record.ts";
+import { LineReader, TOO_LONG } from "../../../src/cli/shared/records/lines.ts";
 import { type LineFormat, recordMaker } from "../../../src/cli/produce/records.ts";
 import { main } from "../../../src/cli/main.ts";
 import { encodeUtf8 } from "../../../src/core/bytes.ts";

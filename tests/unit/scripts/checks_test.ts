@@ -160,6 +160,14 @@ Deno.test("src cannot import what does not ship, and main.ts imports the CLI and
   assert.equal(importProblem(imported("tests/unit/a_test.ts", "src/core/a.ts")), null);
 });
 
+Deno.test("commands share code through src/cli/shared, not through their folders", () => {
+  const problem = (from: string, to: string) => importProblem(imported(`src/cli/${from}`, `src/cli/${to}`));
+  assert.match(problem("consume/run.ts", "topic/list.ts") ?? "", /folder of the command "topic"/);
+  assert.match(problem("shared/node/run.ts", "broker/command.ts") ?? "", /folder of the command "broker"/);
+  assert.equal(problem("consume/run.ts", "shared/topic_names.ts"), null);
+  assert.equal(problem("catalog.ts", "topic/list.ts"), null);
+});
+
 Deno.test("only the CLI may import the adapters", () => {
   const adapters = "src/platform/adapters/deno.ts";
   assert.equal(importProblem(imported("src/cli/main.ts", adapters)), null);

@@ -2,8 +2,9 @@
 
 import assert from "node:assert/strict";
 import { parse, parseAllDocuments } from "yaml";
-import { brokerCommand, type BrokerOptions } from "../../../src/cli/broker/command.ts";
-import { loadSettings } from "../../../src/cli/broker/settings.ts";
+import { brokerCommand } from "../../../src/cli/broker/command.ts";
+import type { BrokerOptions } from "../../../src/cli/shared/node/flags.ts";
+import { loadSettings } from "../../../src/cli/shared/node/settings.ts";
 import { parseOptions } from "../../../src/cli/parse.ts";
 import type { BrokerConfig } from "../../../src/config/broker_config.ts";
 import { VERSION } from "../../../src/core/version.ts";

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { releaseCodeWhileIdle } from "../../../../src/cli/broker/idle_memory.ts";
+import { releaseCodeWhileIdle } from "../../../../src/cli/shared/node/idle_memory.ts";
 import { ManualTime } from "../../../harness/log_world.ts";
 
 Deno.test("code is let go of while the process is idle, and not while it works", () => {

@@ -1,7 +1,7 @@
 /** What signals mean to a broker. */
 
 import assert from "node:assert/strict";
-import { stopRequests } from "../../../../src/cli/broker/run.ts";
+import { stopRequests } from "../../../../src/cli/shared/node/run.ts";
 import type { CliContext } from "../../../../src/cli/context.ts";
 import { silentLogger } from "../../../../src/core/logger.ts";
 

@@ -1,9 +1,10 @@
 /** From the flags of `sluice broker` to Kafka's configs (DESIGN.md section 5: flags, environment, file, default). */
 
 import assert from "node:assert/strict";
-import { brokerCommand, type BrokerOptions } from "../../../../src/cli/broker/command.ts";
-import { readyLine } from "../../../../src/cli/broker/ready.ts";
-import { loadSettings } from "../../../../src/cli/broker/settings.ts";
+import { brokerCommand } from "../../../../src/cli/broker/command.ts";
+import type { BrokerOptions } from "../../../../src/cli/shared/node/flags.ts";
+import { readyLine } from "../../../../src/cli/shared/node/ready.ts";
+import { loadSettings } from "../../../../src/cli/shared/node/settings.ts";
 import { parseOptions } from "../../../../src/cli/parse.ts";
 import { FakeProcess, platformWith } from "../fake_process.ts";
 

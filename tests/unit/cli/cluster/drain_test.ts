@@ -1,7 +1,7 @@
 /** What empties a broker, and what to say when nothing can. */
 
 import assert from "node:assert/strict";
-import { drainMoves } from "../../../../src/cli/cluster/drain.ts";
+import { drainMoves } from "../../../../src/cli/shared/moves/drain.ts";
 import { CommandError } from "../../../../src/cli/exit.ts";
 
 function facts(

@@ -2,13 +2,13 @@
 
 import assert from "node:assert/strict";
 import { UsageError } from "../../../../src/core/errors.ts";
-import { parseRate } from "../../../../src/cli/cluster/flags.ts";
+import { parseRate } from "../../../../src/cli/shared/moves/flags.ts";
 import {
   movesTo,
   parsePlan,
   parseReplicasWanted,
   summaryOfMoves,
-} from "../../../../src/cli/cluster/moves.ts";
+} from "../../../../src/cli/shared/moves/moves.ts";
 import { parsePartition } from "../../../../src/cli/cluster/elect.ts";
 
 Deno.test("moves: a partition and where it is to be", () => {

@@ -1,7 +1,7 @@
 /** What `sluice cluster status` shows people. */
 
 import assert from "node:assert/strict";
-import { printOverview } from "../../../../src/cli/cluster/overview_output.ts";
+import { printOverview } from "../../../../src/cli/shared/moves/overview_output.ts";
 import type { BrokerOverview } from "../../../../src/client/admin/overview.ts";
 import { FakeProcess, platformWith } from "../fake_process.ts";
 

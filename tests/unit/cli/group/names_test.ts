@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { membersInWords } from "../../../../src/admin/groups/change.ts";
-import { parseChosenTopic, shortMemberId, shortPartitions } from "../../../../src/cli/group/names.ts";
+import { parseChosenTopic, shortMemberId, shortPartitions } from "../../../../src/cli/shared/group_names.ts";
 import { parseResetPosition } from "../../../../src/cli/group/reset_position.ts";
 import { UsageError } from "../../../../src/core/errors.ts";
 

@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { CommandError } from "../../../../src/cli/exit.ts";
-import { RegistryClient } from "../../../../src/cli/schema/registry_client.ts";
+import { RegistryClient } from "../../../../src/cli/shared/schemas/registry_client.ts";
 import type { Platform } from "../../../../src/platform/platform.ts";
 import { runningTime } from "../../../harness/running_time.ts";
 

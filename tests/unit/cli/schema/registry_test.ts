@@ -1,7 +1,7 @@
 /** Where the registry of a cluster's own nodes is. */
 
 import assert from "node:assert/strict";
-import { httpPlace } from "../../../../src/cli/schema/registry.ts";
+import { httpPlace } from "../../../../src/cli/shared/schemas/registry.ts";
 
 Deno.test("the registry is at a node's HTTP port, where others reach it", () => {
   const near = { host: "127.0.0.1", port: 9092 };

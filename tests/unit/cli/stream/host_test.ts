@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import type { Program } from "../../../../src/stream/deploy/programs.ts";
-import { startProgram } from "../../../../src/cli/stream/host.ts";
+import { startProgram } from "../../../../src/cli/shared/programs/host.ts";
 import { FakeProcess, platformWith } from "../fake_process.ts";
 
 Deno.test("the folder with the login of a program is removed when its process cannot start", () => {

@@ -1,8 +1,8 @@
 /** The brokers of a machine while their number changes, with processes that only say what brokers say. */
 
 import assert from "node:assert/strict";
-import { Machine, type MachineRun } from "../../../../../src/cli/broker/cores/machine.ts";
-import { MEMBER_VARIABLE } from "../../../../../src/cli/broker/cores/member_settings.ts";
+import { Machine, type MachineRun } from "../../../../../src/cli/shared/node/cores/machine.ts";
+import { MEMBER_VARIABLE } from "../../../../../src/cli/shared/node/cores/member_settings.ts";
 import { BrokerConfig } from "../../../../../src/config/broker_config.ts";
 import { silentLogger } from "../../../../../src/core/logger.ts";
 import { denoPlatform } from "../../../../../src/platform/adapters/deno.ts";

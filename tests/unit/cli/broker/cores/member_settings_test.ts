@@ -5,8 +5,8 @@ import {
   firstSettings,
   otherSettings,
   withSettings,
-} from "../../../../../src/cli/broker/cores/member_settings.ts";
-import { Ports } from "../../../../../src/cli/broker/cores/ports.ts";
+} from "../../../../../src/cli/shared/node/cores/member_settings.ts";
+import { Ports } from "../../../../../src/cli/shared/node/cores/ports.ts";
 import { BrokerConfig } from "../../../../../src/config/broker_config.ts";
 import { MemoryNetwork } from "../../../../../src/platform/memory_network.ts";
 

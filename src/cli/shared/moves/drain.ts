@@ -1,0 +1,105 @@
+/** Moves all replicas away from a broker. */
+
+import { type BalanceFacts, balanceFacts } from "../../../client/admin/balance_input.ts";
+import { type BalancePartition, planDrain } from "../../../placement/balance_plan.ts";
+import { cordonBroker } from "../../../client/admin/brokers.ts";
+import { listReassignments } from "../../../client/admin/reassignments.ts";
+import type { Cluster } from "../../../client/cluster.ts";
+import { mustSucceed } from "../../../client/errors.ts";
+import { keyOf } from "../../../client/group/topic_partitions.ts";
+import type { TopicPartition } from "../../../client/leaders.ts";
+import type { ValuesOf } from "../../command.ts";
+import { type CliContext, ExitCode } from "../../context.ts";
+import { CommandError } from "../../exit.ts";
+import { argument, integer, message, toggle } from "../../options.ts";
+import { counted } from "../../output.ts";
+import { moveFlags } from "./flags.ts";
+import { checkBrokers, movePartitions, waitForMoves } from "./move_partitions.ts";
+import { type Move, movesOfPlan } from "./moves.ts";
+
+/** How a broker is emptied. */
+export interface DrainOptions extends ValuesOf<typeof drainFlags> {
+  /** A stopped broker cannot be cordoned. */
+  readonly isDown?: boolean;
+  /** Partitions, as `topic-partition`, that cannot be moved because no replica is available. */
+  readonly givenUp?: ReadonlySet<string>;
+}
+
+/** The moves that empty a broker. Throws with advice when that is impossible. */
+export function drainMoves(facts: BalanceFacts, options: Omit<DrainOptions, "throttle">): Move[] {
+  const { node, fewerReplicas, givenUp = new Set() } = options;
+  checkBrokers([node], new Set(facts.brokers.map((one) => one.id)));
+  const partitions = facts.partitions.filter((one) => !givenUp.has(nameOf(one)))
+    .map((one) => ({ ...one, isFixed: false }));
+  const moves = movesOfPlan(planDrain({ ...facts, partitions }, node));
+  const moved = new Set(moves.map(keyOf));
+  const stuck = partitions.filter((one) => one.replicas.includes(node) && !moved.has(nameOf(one)));
+  const isOnly = ({ replicas }: BalancePartition) => replicas.length === 1;
+  const blocking = fewerReplicas ? stuck.filter(isOnly) : stuck;
+  if (blocking.length > 0) throw new CommandError(stuckText(node, blocking, blocking.some(isOnly)));
+  const withoutNode = stuck.map(({ topic, index, replicas }) => ({
+    topic,
+    index,
+    from: replicas,
+    to: replicas.filter((id) => id !== node),
+    sizeBytes: 0,
+  }));
+  return [...moves, ...movesOfPlan(withoutNode)];
+}
+
+function nameOf({ topic, index }: BalancePartition): string {
+  return `${topic}-${index}`;
+}
+
+function stuckText(node: number, stuck: readonly BalancePartition[], isOnly: boolean): string[] {
+  const [first, ...others] = stuck.map(nameOf);
+  const more = others.length === 0 ? "" : ` and ${counted(others.length, "other partition")}`;
+  return [
+    `no other broker can take the replica of ${first}${more} from broker ${node}`,
+    isOnly
+      ? "Add a broker first."
+      : "Add a broker first, or let them have one replica less: --fewer-replicas.",
+  ];
+}
+
+export async function setCordon(cluster: Cluster, node: number, isCordoned: boolean): Promise<void> {
+  const action = isCordoned ? "keep replicas from" : "let replicas come to";
+  mustSucceed(`${action} broker ${node}`, await cordonBroker(cluster, node, isCordoned));
+}
+
+/** The moves away from a broker that have begun already. Until they end, it may have the only copy. */
+async function runningMoves(cluster: Cluster, { node, givenUp }: DrainOptions): Promise<TopicPartition[]> {
+  return (await listReassignments(cluster))
+    .filter((move) => move.removing.includes(node) && !givenUp?.has(keyOf(move)));
+}
+
+/** Each round moves replicas that arrived during the one before. If they keep coming, something else moves them. */
+const MAX_ROUNDS = 10;
+
+/** Empties a broker, to which nothing comes any more, and waits for that. Resolves with the exit code. */
+export async function drain(cluster: Cluster, options: DrainOptions, context: CliContext): Promise<number> {
+  if (options.isDown !== true) await setCordon(cluster, options.node, true);
+  for (let round = 0; round < MAX_ROUNDS; round++) {
+    const moves = drainMoves(await balanceFacts(cluster), options);
+    let code: number;
+    if (moves.length > 0) {
+      code = await movePartitions(cluster, moves, { ...options, wait: true }, context);
+    } else {
+      const running = await runningMoves(cluster, options);
+      if (running.length === 0) return ExitCode.DONE;
+      code = await waitForMoves(cluster, running, context);
+    }
+    if (code !== ExitCode.DONE) return code;
+  }
+  throw new CommandError(`replicas come back to broker ${options.node} as fast as they are moved away`);
+}
+
+/** The flags that drain and remove share. */
+export const drainFlags = {
+  node: argument(integer({ metavar: "NODE", min: 0 }), { description: message`The number of the broker.` }),
+  fewerReplicas: toggle(
+    "--fewer-replicas",
+    message`Give a partition one replica less when no other broker can take it.`,
+  ),
+  throttle: moveFlags.throttle,
+};

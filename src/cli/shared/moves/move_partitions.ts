@@ -1,0 +1,122 @@
+/** Moves replicas, with a throttle if requested, and shows the progress while it waits. */
+
+import type { Outcome } from "../../../client/admin/call.ts";
+import { describeLogDirs, replicasByBroker } from "../../../client/admin/cluster.ts";
+import { progressOf, type ReassignmentProgress } from "../../../client/admin/overview.ts";
+import { alterReassignments, listReassignments } from "../../../client/admin/reassignments.ts";
+import {
+  removeThrottle,
+  setThrottle,
+  type ThrottledMove,
+  throttledTopics,
+} from "../../../client/admin/throttle.ts";
+import { listTopics } from "../../../client/admin/topics.ts";
+import type { Cluster } from "../../../client/cluster.ts";
+import { mustSucceed } from "../../../client/errors.ts";
+import { keyOf } from "../../../client/group/topic_partitions.ts";
+import type { TopicPartition } from "../../../client/leaders.ts";
+import { humanBytes } from "../../../core/amounts.ts";
+import { sum } from "../../../core/lists.ts";
+import type { ValuesOf } from "../../command.ts";
+import { type CliContext, ExitCode } from "../../context.ts";
+import { CommandError } from "../../exit.ts";
+import { exitCodeForOutcomes } from "../../refused.ts";
+import type { moveFlags } from "./flags.ts";
+import type { Move } from "./moves.ts";
+import { targetBytes } from "./overview_output.ts";
+import { waitForEnd } from "./waiting.ts";
+
+export type MoveOptions = ValuesOf<typeof moveFlags>;
+
+/** Starts moves; waits for their end with a throttle or on request. Resolves with the exit code. */
+export async function movePartitions(
+  cluster: Cluster,
+  moves: readonly Move[],
+  options: MoveOptions,
+  context: CliContext,
+): Promise<number> {
+  if (moves.length === 0) return ExitCode.DONE;
+  if (options.throttle !== undefined) {
+    check("set the throttle", await setThrottle(cluster, moves.map(throttled), options.throttle));
+  }
+  const code = await exitCodeForOutcomes(
+    (name) => `move ${name}`,
+    await alterReassignments(cluster, moves),
+    context,
+  );
+  const mustWait = options.wait || options.throttle !== undefined;
+  if (!mustWait) return code;
+  return Math.max(code, await waitForMoves(cluster, moves, context));
+}
+
+function throttled({ topic, partition, current, adding }: Move): ThrottledMove {
+  return { topic, partition, sources: current, adding };
+}
+
+function check(action: string, outcomes: readonly Outcome[]): void {
+  for (const outcome of outcomes) mustSucceed(`${action} on "${outcome.name}"`, outcome);
+}
+
+/** Waits until these moves, or all, are finished, then removes the throttle. */
+export function waitForMoves(
+  cluster: Cluster,
+  places: readonly TopicPartition[] | null,
+  context: CliContext,
+): Promise<number> {
+  const { clock } = context.platform;
+  const startMs = clock.monotonicMs();
+  const topics = new Set(places?.map((one) => one.topic));
+  return waitForEnd({
+    what: "partition",
+    async look() {
+      const open = await openMoves(cluster, places);
+      for (const { topic } of open) topics.add(topic);
+      return { count: open.length, progress: progressOfAll(open, clock.monotonicMs() - startMs) };
+    },
+    async finish() {
+      // A command that waits for all moves also removes throttles that earlier ones left.
+      const throttled = places === null ? await throttledTopics(cluster) : [...topics];
+      check("remove the throttle", await removeThrottle(cluster, throttled));
+    },
+    hint: RESUME,
+  }, context);
+}
+
+/** Removes the throttle once no moves are in progress. */
+export async function endThrottle(cluster: Cluster): Promise<void> {
+  if ((await listReassignments(cluster)).length > 0) return;
+  const throttled = await throttledTopics(cluster);
+  if (throttled.length > 0) check("remove the throttle", await removeThrottle(cluster, throttled));
+}
+
+const RESUME =
+  `"sluice cluster reassign --wait" waits for them again and takes the throttle away at the end.\n`;
+
+/** The moves that are not done, and how far they are. */
+async function openMoves(
+  cluster: Cluster,
+  places: readonly TopicPartition[] | null,
+): Promise<ReassignmentProgress[]> {
+  const wanted = places === null ? null : new Set(places.map(keyOf));
+  const moves = (await listReassignments(cluster)).filter((one) => wanted?.has(keyOf(one)) ?? true);
+  if (moves.length === 0) return [];
+  const [topics, dirs] = await Promise.all([listTopics(cluster), describeLogDirs(cluster, moves)]);
+  const sizes = replicasByBroker(dirs);
+  return moves.map((one) => progressOf(one, topics, sizes));
+}
+
+function progressOfAll(moves: readonly ReassignmentProgress[], elapsedMs: number): string {
+  const movedBytes = sum(moves.map((one) => one.movedBytes ?? 0));
+  const wantedBytes = sum(moves.map((one) => targetBytes(one) ?? 0));
+  const share = wantedBytes === 0 ? "" : ` (${Math.min(99, Math.floor(100 * movedBytes / wantedBytes))}%)`;
+  return `${humanBytes(movedBytes)} of ${humanBytes(wantedBytes)}${share}, ${Math.round(elapsedMs / 1000)} s`;
+}
+
+/** Throws when the controller does not know a named broker. */
+export function checkBrokers(ids: Iterable<number>, known: ReadonlySet<number>): void {
+  for (const id of ids) {
+    if (known.has(id)) continue;
+    const there = [...known].sort((a, b) => a - b).join(", ");
+    throw new CommandError(`there is no broker ${id}; the cluster has ${there}`);
+  }
+}

@@ -1,0 +1,158 @@
+/** Moves of replicas as people write them and as commands show them before they are done. */
+
+import { addedReplicas, type PartitionMove } from "../../../placement/balance_plan.ts";
+import type { ReplicasWanted } from "../../../client/admin/reassignments.ts";
+import type { DirectoryWanted } from "../../../client/admin/disk_moves.ts";
+import type { ReplicaSize } from "../../../client/admin/cluster.ts";
+import type { TopicMetadata } from "../../../client/cluster.ts";
+import { humanBytes } from "../../../core/amounts.ts";
+import { UsageError } from "../../../core/errors.ts";
+import { type CliContext, tell } from "../../context.ts";
+import { CommandError } from "../../exit.ts";
+import { valueOf } from "../../options.ts";
+import { counted, printResult, sizeCell } from "../../output.ts";
+
+/** A partition, where it is now and where it is to be. */
+export interface Move extends ReplicasWanted {
+  readonly replicas: readonly number[];
+  readonly current: readonly number[];
+  /** The brokers that get a replica, and those that lose theirs. */
+  readonly adding: readonly number[];
+  readonly removing: readonly number[];
+  /** The bytes to copy; null when the size of the partition is unknown. */
+  readonly bytes: number | null;
+}
+
+/** `TOPIC:PARTITION`, or `TOPIC:PARTITION=ID,ID,...` where the replicas are to be. */
+export function parseReplicasWanted(text: string): ReplicasWanted {
+  const match = /^([^:=\s]+):(\d{1,9})(?:=(\d+(?:,\d+)*))?$/.exec(text);
+  if (match === null) {
+    throw new UsageError(
+      `"${text}" is not a partition; wanted TOPIC:PARTITION=ID,..., such as orders:0=1,2,3`,
+    );
+  }
+  const replicas = match[3]?.split(",").map(Number) ?? null;
+  if (replicas !== null && new Set(replicas).size < replicas.length) {
+    throw new UsageError(`"${text}" names a broker twice; a broker has one replica of a partition`);
+  }
+  return { topic: match[1]!, partition: Number(match[2]), replicas };
+}
+
+export const replicasWanted = valueOf("TOPIC:PARTITION=ID,...", parseReplicasWanted);
+
+/** A partition of a plan, and the directories of its brokers that its replicas are to be in, where that matters. */
+export interface PlannedReplicas extends ReplicasWanted {
+  readonly directories: readonly DirectoryWanted[];
+}
+
+/** The value in a plan for any directory. */
+const ANY_DIRECTORY = "any";
+
+/** Reads a plan in the format of kafka-reassign-partitions. */
+export function parsePlan(text: string, name: string): PlannedReplicas[] {
+  const wrong = (what: string) => new UsageError(`${name}: ${what}`);
+  let plan: unknown;
+  try {
+    plan = JSON.parse(text);
+  } catch (error) {
+    throw wrong(`not JSON: ${(error as Error).message}`);
+  }
+  const { version = 1, partitions } = (plan ?? {}) as { version?: unknown; partitions?: unknown };
+  if (version !== 1) throw wrong(`version is ${JSON.stringify(version)}; wanted 1`);
+  if (!Array.isArray(partitions)) throw wrong(`wanted {"version": 1, "partitions": [...]}`);
+  return partitions.map((one: Record<string, unknown> | null) => {
+    const { topic, partition, replicas, log_dirs: paths } = one ?? {};
+    const isId = (id: unknown) => Number.isInteger(id) && (id as number) >= 0;
+    if (typeof topic !== "string" || !isId(partition)) {
+      throw wrong(`${JSON.stringify(one)} is not a partition; wanted "topic", "partition" and "replicas"`);
+    }
+    if (!Array.isArray(replicas) || replicas.length === 0 || !replicas.every(isId)) {
+      throw wrong(`replicas of ${topic}-${partition} are ${JSON.stringify(replicas)}; wanted ids of brokers`);
+    }
+    const place = { topic, partition: partition as number };
+    const isPaths = Array.isArray(paths) && paths.length === replicas.length &&
+      paths.every((path) => typeof path === "string");
+    if (paths !== undefined && !isPaths) {
+      throw wrong(
+        `log_dirs of ${topic}-${partition} are ${JSON.stringify(paths)}; wanted one for each replica`,
+      );
+    }
+    const directories = ((paths ?? []) as string[])
+      .map((directory, at) => ({ ...place, brokerId: replicas[at] as number, directory }))
+      .filter(({ directory }) => directory !== ANY_DIRECTORY);
+    return { ...place, replicas: replicas as number[], directories };
+  });
+}
+
+/** The moves that lead to the wanted assignment, without partitions that already have it. */
+export function movesTo(
+  wanted: readonly (ReplicasWanted & { readonly replicas: readonly number[] })[],
+  topics: readonly TopicMetadata[],
+  sizes: readonly ReplicaSize[],
+): Move[] {
+  const moves = wanted.map(({ topic, partition, replicas }) => {
+    const metadata = topics.find((one) => one.name === topic);
+    const found = metadata?.partitions[partition];
+    if (found === undefined) {
+      const last = (metadata?.partitions.length ?? 0) - 1;
+      throw new CommandError(`topic "${topic}" has no partition ${partition}; its last one is ${last}`);
+    }
+    const size = sizes.find((one) =>
+      one.topic === topic && one.partition === partition && one.brokerId === found.leaderId
+    );
+    return {
+      topic,
+      index: partition,
+      from: found.replicas,
+      to: replicas,
+      ...(size === undefined ? {} : { sizeBytes: size.sizeBytes }),
+    };
+  }).filter(({ from, to }) => from.join() !== to.join());
+  return movesOfPlan(moves);
+}
+
+/** The moves of a plan. */
+export function movesOfPlan(plan: readonly PartitionMove[]): Move[] {
+  return plan.map((one) => {
+    const adding = addedReplicas(one);
+    return {
+      topic: one.topic,
+      partition: one.index,
+      replicas: one.to,
+      current: one.from,
+      adding,
+      removing: one.from.filter((id) => !one.to.includes(id)),
+      bytes: one.sizeBytes === undefined ? null : one.sizeBytes * adding.length,
+    };
+  });
+}
+
+/** Prints the moves. */
+export async function printMoves(moves: readonly Move[], context: CliContext): Promise<void> {
+  const shown = moves.map(({ topic, partition, current, replicas, bytes }) => ({
+    topic,
+    partition,
+    current,
+    replicas,
+    bytes,
+  }));
+  if (moves.length === 0 && !context.isJson) return;
+  await printResult(context, shown, {
+    TOPIC: (one) => one.topic,
+    PARTITION: (one) => one.partition,
+    FROM: (one) => one.current.join(","),
+    TO: (one) => one.replicas.join(","),
+    "TO COPY": (one) => sizeCell(one.bytes, context),
+  });
+}
+
+/** Tells a person what a plan would do. */
+export async function tellPlan(moves: readonly Move[], context: CliContext): Promise<void> {
+  await tell(context, "", `${summaryOfMoves(moves)}. Nothing was done: without --plan it is.`);
+}
+
+/** "12 partitions, 1.2 GiB to copy". */
+export function summaryOfMoves(moves: readonly Move[]): string {
+  const bytes = moves.reduce((sum, one) => sum + (one.bytes ?? 0), 0);
+  return `${counted(moves.length, "partition")}, ${humanBytes(bytes)} to copy`;
+}

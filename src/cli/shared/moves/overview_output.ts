@@ -1,0 +1,196 @@
+/** Prints the state of a cluster: in sections on a terminal; in pipes as lines that begin with their subject. */
+
+import type {
+  BrokerOverview,
+  ClusterOverview,
+  ReassignmentProgress,
+  Totals,
+} from "../../../client/admin/overview.ts";
+import type { QuorumReplica } from "../../../client/admin/quorum.ts";
+import { humanBytes } from "../../../core/amounts.ts";
+import { type CliContext, print } from "../../context.ts";
+import { type Cell, counted, printTable, sizeCell, tableOf } from "../../output.ts";
+import { styleFor } from "../../style.ts";
+import { formatAddress } from "../../../platform/address.ts";
+
+type Style = ReturnType<typeof styleFor>;
+
+export async function printOverview(overview: ClusterOverview, context: CliContext): Promise<void> {
+  const { stdout } = context.process;
+  if (!stdout.isTerminal) {
+    await printTable(context, { heads: [], rows: tabbedRows(overview) });
+    return;
+  }
+  const style = styleFor(stdout, context.process);
+  await print(context, heading(overview, style));
+  await printControllers(overview, context, style);
+  for (const problem of problemsOf(overview)) await print(context, `${style.red(problem)}\n`);
+  await print(context, "\n");
+  await printBrokers(overview.brokers, context, style);
+  for (const { id } of removedNodes(overview)) {
+    await print(
+      context,
+      `${style.yellow(`node ${id} runs, but was taken out of the cluster`)}: ${returnHint(id)}\n`,
+    );
+  }
+  await print(context, `\n${totalsInWords(overview.totals, style)}\n`);
+  await printMoves(overview.reassignments, context, style);
+}
+
+const NO_CONTROLLER = "no controller answers: nothing can change, and what is shown may be out of date";
+
+/** Facts that are unknown, and directories that are lost. */
+function problemsOf({ quorum, brokers }: ClusterOverview): string[] {
+  return [
+    ...quorum === null ? [NO_CONTROLLER] : [],
+    ...brokers.filter((one) => one.state !== "fenced" && one.sizeBytes === null)
+      .map(({ id }) => `broker ${id} does not answer`),
+    ...brokers.flatMap(({ id, lostDirectories }) =>
+      lostDirectories.map((path) => `broker ${id} has lost ${path}`)
+    ),
+  ];
+}
+
+/** Nodes that were taken out of the cluster and run again. */
+function removedNodes({ quorum }: ClusterOverview): readonly QuorumReplica[] {
+  return quorum?.replicas.filter((one) => one.isRemoved) ?? [];
+}
+
+function returnHint(id: number): string {
+  return `stop it, or let it in again with "sluice cluster remove ${id} --cancel"`;
+}
+
+function heading({ clusterId, brokers, quorum }: ClusterOverview, style: Style): string {
+  const voters = quorum?.replicas.filter((one) => one.isVoter).length;
+  const machines = new Set(brokers.map(({ machine }) => machine)).size;
+  const where = machines > 1 && machines < brokers.length ? ` on ${counted(machines, "machine")}` : "";
+  const counts = [
+    counted(brokers.length, "broker") + where,
+    voters === undefined ? "" : counted(voters, "controller"),
+  ];
+  return `${style.bold(clusterId)}  ${counts.filter((part) => part !== "").join(", ")}\n\n`;
+}
+
+/** The role of a controller in the quorum. */
+export function roleOf(replica: QuorumReplica, leaderId: number): string {
+  return replica.id === leaderId ? "leader" : replica.isVoter ? "voter" : "observer";
+}
+
+async function printControllers(
+  { quorum }: ClusterOverview,
+  context: CliContext,
+  style: Style,
+): Promise<void> {
+  if (quorum === null) return;
+  const { leaderId, leaderEpoch, replicas } = quorum;
+  const table = tableOf(replicas.filter((one) => one.isVoter), {
+    CONTROLLER: (one) => one.id,
+    ADDRESS: (one) => one.endpoint === null ? "" : formatAddress(one.endpoint),
+    ROLE: (one) => one.id === leaderId ? { text: "leader", style: style.green } : roleOf(one, leaderId),
+    EPOCH: () => leaderEpoch,
+    LAG: (one) => one.lag,
+  });
+  await printTable(context, table);
+}
+
+async function printBrokers(
+  brokers: readonly BrokerOverview[],
+  context: CliContext,
+  style: Style,
+): Promise<void> {
+  const shades = { alive: style.green, fenced: style.red, draining: style.yellow, drained: style.yellow };
+  const hasRacks = brokers.some((one) => one.rack !== null);
+  const table = tableOf(brokers, {
+    BROKER: (one) => one.id,
+    ADDRESS: formatAddress,
+    RACK: hasRacks && ((one) => one.rack ?? ""),
+    STATE: (one) => ({ text: one.state, style: shades[one.state] }),
+    LEADERS: (one) => one.leaders,
+    REPLICAS: (one) => one.replicas,
+    SIZE: (one) => sizeCell(one.sizeBytes, context),
+  });
+  await printTable(context, table);
+}
+
+function totalsInWords(totals: Totals, style: Style): string {
+  const problem = (count: number, what: string, shade: (text: string) => string) => {
+    const text = `${count} ${what}`;
+    return count === 0 ? style.dim(text) : shade(text);
+  };
+  const { topics, partitions, replicas } = totals;
+  return `${counted(topics, "topic")}, ${counted(partitions, "partition")}, ${
+    counted(replicas, "replica")
+  }\n` + [
+    problem(totals.underReplicated, "under-replicated", style.yellow),
+    problem(totals.underMinIsr, "under min.insync.replicas", style.red),
+    problem(totals.offline, "offline", style.red),
+    problem(totals.reassigning, "moving", style.yellow),
+  ].join(", ");
+}
+
+async function printMoves(
+  moves: readonly ReassignmentProgress[] | null,
+  context: CliContext,
+  style: Style,
+): Promise<void> {
+  if (moves === null || moves.length === 0) return;
+  await print(context, "\n");
+  const table = tableOf(moves, {
+    TOPIC: (one) => one.topic,
+    PARTITION: (one) => one.partition,
+    REPLICAS: (one) => one.replicas.join(","),
+    ADDING: (one) => ({ text: one.adding.join(","), style: style.green }),
+    REMOVING: (one) => ({ text: one.removing.join(","), style: style.yellow }),
+    MOVED: moved,
+  });
+  await printTable(context, table);
+}
+
+/** The bytes that all replicas that come will have when they are there; null when that is not known. */
+export function targetBytes({ leaderBytes, adding }: ReassignmentProgress): number | null {
+  return leaderBytes === null ? null : leaderBytes * adding.length;
+}
+
+function moved(move: ReassignmentProgress): string {
+  const target = targetBytes(move);
+  if (target === null || move.movedBytes === null) return "?";
+  return `${humanBytes(move.movedBytes)} of ${humanBytes(target)}`;
+}
+
+function tabbedRows(overview: ClusterOverview): Cell[][] {
+  const { clusterId, quorum, brokers, totals, reassignments } = overview;
+  return [
+    ["cluster", clusterId],
+    ...(quorum?.replicas ?? []).filter((one) => one.isVoter).map((one): Cell[] => [
+      "controller",
+      one.id,
+      one.endpoint === null ? "" : formatAddress(one.endpoint),
+      roleOf(one, quorum!.leaderId),
+      quorum!.leaderEpoch,
+      one.lag,
+    ]),
+    ...brokers.map((one): Cell[] => [
+      "broker",
+      one.id,
+      formatAddress(one),
+      one.rack ?? "",
+      one.state,
+      one.leaders,
+      one.replicas,
+      one.sizeBytes ?? "?",
+    ]),
+    ...problemsOf(overview).map((problem): Cell[] => ["problem", problem]),
+    ...removedNodes(overview).map(({ id }): Cell[] => ["removed", id, returnHint(id)]),
+    ...Object.entries(totals).map(([name, value]): Cell[] => ["total", name, value]),
+    ...(reassignments ?? []).map((one): Cell[] => [
+      "move",
+      one.topic,
+      one.partition,
+      one.replicas.join(","),
+      one.adding.join(","),
+      one.removing.join(","),
+      one.movedBytes ?? "?",
+      targetBytes(one) ?? "?",
+    ]),
+  ];
+}

@@ -1,0 +1,119 @@
+/** Removes a node from the cluster. */
+
+import { cordonBroker, removeNode } from "../../../client/admin/brokers.ts";
+import { describeCluster } from "../../../client/admin/cluster.ts";
+import {
+  describeQuorum,
+  type QuorumDescription,
+  type QuorumReplica,
+  removeVoter,
+} from "../../../client/admin/quorum.ts";
+import { listTopics } from "../../../client/admin/topics.ts";
+import type { Cluster } from "../../../client/cluster.ts";
+import { mustSucceed } from "../../../client/errors.ts";
+import { ErrorCode } from "../../../protocol/error_codes.ts";
+import type { ValuesOf } from "../../command.ts";
+import { type CliContext, ExitCode, tell } from "../../context.ts";
+import { CommandError } from "../../exit.ts";
+import { counted } from "../../output.ts";
+import { drain, drainFlags } from "./drain.ts";
+
+/** Moves everything away from a node and makes the cluster forget it. Resolves with the exit code. */
+export async function takeOut(
+  cluster: Cluster,
+  options: ValuesOf<typeof drainFlags> & { readonly yes: boolean },
+  context: CliContext,
+): Promise<number> {
+  const { node } = options;
+  const [{ brokers }, quorum] = await Promise.all([
+    describeCluster(cluster, { fenced: true }),
+    describeQuorum(cluster),
+  ]);
+  const broker = brokers.find((one) => one.id === node);
+  const isVoter = quorum.replicas.some((one) => one.isVoter && one.id === node);
+  if (broker === undefined && !isVoter) {
+    throw new CommandError(
+      `there is no node ${node}; the cluster has the brokers ${
+        brokers.map((one) => one.id).join(", ")
+      } and ` +
+        `the controllers ${quorum.replicas.filter((one) => one.isVoter).map((one) => one.id).join(", ")}`,
+    );
+  }
+  if (broker !== undefined && brokers.length === 1) {
+    throw new CommandError(`broker ${node} is the only one: without it there would be no cluster`);
+  }
+  if (broker !== undefined) {
+    const code = await empty(cluster, options, broker.isFenced, context);
+    if (code !== ExitCode.DONE) return code;
+  }
+  if (isVoter) await removeFromQuorum(cluster, node);
+  // Another node may get the number one day.
+  if (broker?.isFenced === false) await cordonBroker(cluster, node, false);
+  const removed = await removeNode(cluster, node);
+  if (removed.errorCode === ErrorCode.INVALID_REPLICA_ASSIGNMENT) {
+    throw new CommandError([
+      `node ${node} got a replica while it was emptied: ${removed.errorMessage}`,
+      "Run the command again.",
+    ]);
+  }
+  // Kafka forgets brokers only, and the answer to a first request that has removed it may have been lost.
+  const isGone = removed.errorCode === ErrorCode.BROKER_ID_NOT_REGISTERED;
+  if (!isGone) mustSucceed(`remove node ${node}`, removed);
+  const hint =
+    `It does not come back by itself, only after "sluice cluster remove ${node} --cancel" or with --join.`;
+  await tell(
+    context,
+    `node ${node} is no longer in the cluster`,
+    broker?.isFenced === true ? hint : `Its process can be stopped. ${hint}`,
+  );
+  return ExitCode.DONE;
+}
+
+/** Moves all replicas away. From a stopped broker, only replicas with copies elsewhere can be restored. */
+async function empty(
+  cluster: Cluster,
+  options: Parameters<typeof takeOut>[1],
+  isDown: boolean,
+  context: CliContext,
+): Promise<number> {
+  const { node } = options;
+  const lost = isDown ? await onlyOn(cluster, node) : [];
+  if (lost.length > 0 && !options.yes) throw new CommandError(lossText(node, lost));
+  return await drain(cluster, { ...options, isDown, givenUp: new Set(lost) }, context);
+}
+
+/** Partitions of which no other broker has all that was acknowledged. */
+async function onlyOn(cluster: Cluster, node: number): Promise<string[]> {
+  const topics = await listTopics(cluster);
+  return topics.flatMap(({ name, partitions }) =>
+    partitions.filter(({ replicas, isr }) => replicas.includes(node) && isr.every((id) => id === node))
+      .map((one) => `${name}-${one.index}`)
+  );
+}
+
+function lossText(node: number, lost: readonly string[]): string[] {
+  const [first, ...others] = lost;
+  const more = others.length === 0 ? "" : ` and ${counted(others.length, "other partition")}`;
+  return [
+    `broker ${node} is down and alone has the records of ${first}${more}: they would be lost`,
+    "Start it again and try once more, or give them up with --yes.",
+  ];
+}
+
+/** Takes the vote from a node. Throws when it has none, or is the last that has one. */
+export async function removeFromQuorum(cluster: Cluster, node: number): Promise<void> {
+  const quorum = await describeQuorum(cluster);
+  const voters = quorum.replicas.filter((one) => one.isVoter);
+  const replica = voters.find((one) => one.id === node);
+  if (replica === undefined) {
+    throw new CommandError(`node ${node} has no vote; wanted one of ${idsOf(quorum, (one) => one.isVoter)}`);
+  }
+  if (voters.length === 1) {
+    throw new CommandError(`node ${node} is the only voter: without it there would be no controller`);
+  }
+  await removeVoter(cluster, replica);
+}
+
+export function idsOf({ replicas }: QuorumDescription, filter: (replica: QuorumReplica) => boolean): string {
+  return replicas.filter(filter).map((one) => one.id).join(", ") || "none, as there is none";
+}

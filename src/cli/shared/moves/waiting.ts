@@ -1,0 +1,46 @@
+/** Waits for the end of moves, and shows how far they are. */
+
+import { type CliContext, ExitCode, say } from "../../context.ts";
+import { listenForInterrupts } from "../../interrupt.ts";
+import { counted } from "../../output.ts";
+import { showProgress } from "../../progress.ts";
+
+/** How often the progress is requested, in milliseconds. */
+const POLL_INTERVAL_MS = 500;
+
+export interface Moving {
+  /** The name of the moved items: "partition". */
+  readonly what: string;
+  /** How many are still being moved, and how far they are. */
+  look(): Promise<{ readonly count: number; readonly progress: string }>;
+  /** Removes the throttle. */
+  finish(): Promise<void>;
+  /** The last lines for a user who stops waiting. */
+  readonly hint?: string;
+}
+
+/** Ctrl-C ends the waiting; the moves continue. Resolves with the exit code. */
+export async function waitForEnd(
+  { what, look, finish, hint = "" }: Moving,
+  context: CliContext,
+): Promise<number> {
+  const interrupts = listenForInterrupts(context);
+  let line = "";
+  const progress = showProgress(context, () => line);
+  try {
+    for (let open = await look(); open.count > 0; open = await look()) {
+      line = `moving ${counted(open.count, what)}: ${open.progress}`;
+      await interrupts.orAsked(context.platform.timers.sleep(POLL_INTERVAL_MS));
+      if (!interrupts.asked) continue;
+      await progress.stop();
+      await say(context, `${counted(open.count, what)} still on the way; the moves go on.\n${hint}`);
+      return ExitCode.INTERRUPTED;
+    }
+    await progress.stop();
+    await finish();
+    return ExitCode.DONE;
+  } finally {
+    await progress.stop();
+    interrupts.release();
+  }
+}

@@ -1,0 +1,43 @@
+/** The configured number of brokers on this machine. */
+
+import type { BrokerConfig } from "../../../../config/broker_config.ts";
+import { UsageError } from "../../../../core/errors.ts";
+import type { CliContext } from "../../../context.ts";
+import { directoriesOf, otherCores } from "./member_data.ts";
+
+/** The number of brokers that a config asks for. */
+export function wantedCores(config: BrokerConfig, { process }: Pick<CliContext, "process">): number {
+  const count = config.get("broker.cores");
+  return count === "all" ? process.processors() : Number(count);
+}
+
+/**
+ * Whether the node needs several processes: there will be more than one broker, or removed ones still have data.
+ * Throws {@link UsageError} when the config does not say what happens to those data.
+ */
+export function needsSeveral(config: BrokerConfig, context: CliContext): boolean {
+  if (!config.get("process.roles").includes("broker")) {
+    // Controllers may share a file with brokers.
+    if (config.statics.get("broker.cores")?.origin !== "flag") return false;
+    throw new UsageError("--cores: a node without the role broker serves from one core");
+  }
+  if (config.get("remote.storage.read.only") && wantedCores(config, context) > 1) {
+    throw new UsageError(
+      `broker.cores=${
+        config.get("broker.cores")
+      } is not supported on a node that only reads remote storage; ` +
+        "expected --cores 1, and one such node for each core",
+    );
+  }
+  const others = otherCores(config, context.platform.disk);
+  if (others.length > 0 && !config.statics.has("broker.cores")) {
+    const count = others.length + 1;
+    throw new UsageError(
+      `broker.cores: ${
+        directoriesOf(config).join()
+      } has the data of ${count} brokers; wanted --cores ${count} ` +
+        "to go on with all of them, or --cores 1 to move everything to the first",
+    );
+  }
+  return others.length > 0 || wantedCores(config, context) > 1;
+}

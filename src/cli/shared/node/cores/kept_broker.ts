@@ -1,0 +1,75 @@
+/** A broker of several on this machine, as it sees the process that keeps them. */
+
+import type { BrokerConfig } from "../../../../config/broker_config.ts";
+import type { Neighbours } from "../../../../node/http/neighbours.ts";
+import type { LocalRoute } from "../../../../platform/local_routes.ts";
+import type { Address } from "../../../../platform/network.ts";
+import type { Process } from "../../../../platform/process.ts";
+import { KeptProcess } from "../../../kept_process.ts";
+import { linesOf } from "../../../../platform/lines.ts";
+import { MEMBER_VARIABLE, type MemberPlace, withSettings } from "./member_settings.ts";
+
+/** The keeper's messages to a broker on standard input, one JSON line each. */
+export type KeeperWord =
+  /** To the first broker: where the HTTP servers of the others are, by node id. */
+  | { readonly neighbours: readonly (readonly [number, Address])[] }
+  /** The ways to all brokers of this machine. */
+  | { readonly routes: readonly LocalRoute[] }
+  /** The broker must leave its cluster permanently. */
+  | "leave";
+
+/** Printed by a broker on standard output when it has left the cluster. */
+export const LEFT = "left";
+
+export class KeptBroker {
+  /** Its environment. */
+  readonly process: Process;
+  readonly core: number;
+  /** Whether it is to stay. */
+  readonly isWanted: boolean;
+  /** Resolves when the keeper asks this broker to leave its cluster permanently. */
+  readonly leaving: Promise<void>;
+  /** The brokers that this one shares an HTTP port with. */
+  readonly neighbours: Neighbours;
+  /** The current ways to the brokers of this machine. */
+  routes: readonly LocalRoute[];
+  readonly #place: MemberPlace;
+  readonly #addresses = new Map<number, Address>();
+  readonly #leaving = Promise.withResolvers<void>();
+
+  /** The role of this process under a keeper; null without one. */
+  static in(process: Process): KeptBroker | null {
+    const place = process.env(MEMBER_VARIABLE);
+    return place === undefined ? null : new KeptBroker(process, JSON.parse(place) as MemberPlace);
+  }
+
+  private constructor(process: Process, place: MemberPlace) {
+    const kept = new KeptProcess(process, MEMBER_VARIABLE);
+    this.process = kept.process;
+    this.core = place.core;
+    this.isWanted = place.isWanted;
+    this.routes = place.routes;
+    this.#place = place;
+    this.leaving = this.#leaving.promise;
+    this.neighbours = { key: place.key, addresses: place.core === 1 ? this.#addresses : null };
+    // Whatever ends the keeper ends its brokers.
+    void this.#follow().catch(() => {}).finally(() => kept.stop());
+  }
+
+  /** The common configuration with this broker's own settings. */
+  settle(config: BrokerConfig): BrokerConfig {
+    return withSettings(config, this.#place.settings);
+  }
+
+  async #follow(): Promise<void> {
+    for await (const line of linesOf(this.process.stdin)) {
+      const word = JSON.parse(line) as KeeperWord;
+      if (word === "leave") this.#leaving.resolve();
+      else if ("routes" in word) this.routes = word.routes;
+      else {
+        this.#addresses.clear();
+        for (const [id, address] of word.neighbours) this.#addresses.set(id, address);
+      }
+    }
+  }
+}

@@ -1,0 +1,80 @@
+/** Removes a broker permanently when its machine gets fewer brokers: all its replicas are moved to others first. */
+
+import { cordonBroker } from "../../../../client/admin/brokers.ts";
+import { mustSucceed } from "../../../../client/errors.ts";
+import { messageOf } from "../../../../core/errors.ts";
+import type { Node } from "../../../../node/node.ts";
+import { takeOut } from "../../moves/take_out.ts";
+import { type CliContext, ExitCode, print } from "../../../context.ts";
+import type { Run } from "../run.ts";
+import { LEFT } from "./kept_broker.ts";
+import { logsIn } from "./member_data.ts";
+
+/** A file in the first directory of a broker that has begun to leave, and that gets no new replicas since. */
+const LEAVING = ".sluice_leaving";
+
+/** Lets new replicas come again to a broker that had begun to leave, and is to stay after all. */
+export async function stayAfterAll(
+  node: Pick<Node, "id" | "openClient">,
+  run: Run,
+  { platform: { disk } }: CliContext,
+) {
+  const note = `${run.directories[0]}/${LEAVING}`;
+  if (!disk.exists(note)) return;
+  const cluster = node.openClient("sluice-broker");
+  try {
+    await cluster.refresh([]);
+    mustSucceed("let replicas come again", await cordonBroker(cluster, node.id, false));
+    disk.remove(note);
+  } catch (error) {
+    run.logger.error("this broker gets no new replicas, as it had begun to leave", {
+      reason: messageOf(error),
+    });
+  } finally {
+    cluster.close();
+  }
+}
+
+/** The delay before the next attempt when the other brokers cannot take its replicas. */
+const RETRY_MS = 10_000;
+/** How often, and how many times, to check whether the logs of moved partitions are gone. */
+const CHECK_INTERVAL_MS = 100;
+const MAX_CHECKS = 300;
+
+/** Resolves when nothing is left here and the cluster has forgotten this node, however long that takes. */
+export async function leaveForGood(
+  node: Pick<Node, "id" | "openClient">,
+  run: Run,
+  context: CliContext,
+): Promise<void> {
+  const { platform: { disk, timers } } = context;
+  let isStopping = false;
+  void run.stopped.then(() => isStopping = true);
+  // The moves continue when this process ends, so hints on how to wait for them are not needed.
+  const process = { ...context.process, onSignal: () => () => {} };
+  const options = { node: node.id, fewerReplicas: true, throttle: undefined, yes: false };
+  const cluster = node.openClient("sluice-broker");
+  const isOut = async () => {
+    try {
+      await cluster.refresh([]);
+      return await takeOut(cluster, options, { ...context, process }) === ExitCode.DONE;
+    } catch (error) {
+      if (!isStopping) run.logger.error("this broker cannot leave yet", { reason: messageOf(error) });
+      return false;
+    }
+  };
+  try {
+    await disk.writeFileAtomic(`${run.directories[0]}/${LEAVING}`, new Uint8Array(0));
+  } catch (error) {
+    // Only a broker that is to stay after all would miss it.
+    run.logger.warn("could not note that this broker leaves", { reason: messageOf(error) });
+  }
+  run.logger.info("moving everything to other brokers, to leave for good");
+  while (!isStopping && !await isOut()) await timers.sleep(RETRY_MS);
+  for (let checks = 0; checks < MAX_CHECKS && !isStopping; checks++) {
+    if (logsIn(run.directories, disk).length === 0) break;
+    await timers.sleep(CHECK_INTERVAL_MS);
+  }
+  cluster.close();
+  if (!isStopping) await print(context, `${LEFT}\n`);
+}

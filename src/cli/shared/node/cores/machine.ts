@@ -1,0 +1,232 @@
+/**
+ * Runs the brokers of one machine, which look like one node from outside. Each is a process of this program with a
+ * part of the partitions, and clients find them all by Metadata. The first one has the configured ports, the HTTP
+ * server and, where configured, the controller, like a single node. The others join it.
+ */
+
+import type { BrokerConfig } from "../../../../config/broker_config.ts";
+import { messageOf } from "../../../../core/errors.ts";
+import { uuidFromRandom } from "../../../../core/uuid.ts";
+import { configuredListeners, endpointOf } from "../../../../node/listeners.ts";
+import { interBrokerListener } from "../../../../node/peer_login.ts";
+import { isSameAddress } from "../../../../platform/address.ts";
+import type { LocalRoute } from "../../../../platform/local_routes.ts";
+import type { Address } from "../../../../platform/network.ts";
+import type { CliContext } from "../../../context.ts";
+import type { Ready } from "../ready.ts";
+import type { Run } from "../run.ts";
+import { wantedCores } from "./core_count.ts";
+import { Member, shownAddresses } from "./member.ts";
+import { otherCores, removeData } from "./member_data.ts";
+import { firstSettings, httpWish, listenerSettings, otherSettings, withSettings } from "./member_settings.ts";
+import { Ports } from "./ports.ts";
+import { routesTo } from "./routes.ts";
+
+/** The dependencies for running several brokers. */
+export interface MachineRun extends Run {
+  /** Reloads the configuration. Throws `UsageError` for invalid values. */
+  load(): Promise<BrokerConfig>;
+}
+
+export class Machine {
+  #config: BrokerConfig;
+  readonly #run: MachineRun;
+  readonly #context: CliContext;
+  readonly #ports: Ports;
+  readonly #key: string;
+  readonly #members = new Map<number, Member>();
+  /** The ready messages of the brokers, by core. */
+  readonly #facts = new Map<number, Ready>();
+  /** The ways to the brokers, by core. */
+  readonly #routes = new Map<number, readonly LocalRoute[]>();
+  /** All brokers have been started. Those that failed are tried again. */
+  #isStarted = false;
+  #isRestarting = false;
+  #isStopping = false;
+
+  constructor(config: BrokerConfig, run: MachineRun, context: CliContext) {
+    this.#config = config;
+    this.#run = run;
+    this.#context = context;
+    this.#ports = new Ports(context.platform.network);
+    this.#key = uuidFromRandom((length) => context.platform.random.bytes(length));
+    this.#reservePorts();
+  }
+
+  /** Whether the node is ready for clients. */
+  get isReady(): boolean {
+    return this.#isStarted && !this.#isStopping;
+  }
+
+  /** Resolves when all brokers serve that can. Throws when the first one cannot. */
+  async start(): Promise<void> {
+    this.#planRoutes();
+    await this.#add(1).start();
+    await this.#grow();
+    this.#isStarted = true;
+  }
+
+  /** Leaves the configured ports to those that they are for. */
+  #reservePorts(): void {
+    const http = httpWish(this.#config);
+    const listeners = (["broker", "controller"] as const).flatMap((role) =>
+      configuredListeners(this.#config, role)
+    );
+    this.#ports.reserve([...listeners, ...(http === null ? [] : [http])].map(({ address }) => address.port));
+    const registries = this.#config.get("schema.registry.listeners");
+    this.#ports.reserve(registries.map((url) => Number(/:(\d+)\/?$/.exec(url)?.[1])));
+  }
+
+  /**
+   * Chooses the ports of all brokers, or throws `UsageError`. The first broker starts its stream programs before the
+   * others serve, and these get their routes only once.
+   */
+  #planRoutes(): void {
+    const hostName = this.#context.process.hostName();
+    for (let core = 2; core <= wantedCores(this.#config, this.#context); core++) {
+      const own = withSettings(this.#config, listenerSettings(this.#config, core, this.#ports));
+      this.#route(core, routesTo(own, { ready: undefined, hostName }));
+    }
+  }
+
+  /** Starts the configured brokers, and those that still have data. */
+  async #grow(): Promise<void> {
+    if (this.#isStopping) return;
+    const wanted = Array.from({ length: wantedCores(this.#config, this.#context) }, (_, index) => index + 1);
+    const all = new Set([...wanted, ...otherCores(this.#config, this.#context.platform.disk)]);
+    const missing = [...all].filter((core) => !this.#members.has(core));
+    await Promise.allSettled(missing.map((core) => this.#add(core).start()));
+  }
+
+  /** Removes surplus brokers, the last one first, and then their data. */
+  async shrink(): Promise<void> {
+    const { logger } = this.#run;
+    for (const [core, member] of [...this.#members].reverse()) {
+      // The configuration may change while one of them leaves.
+      if (core <= wantedCores(this.#config, this.#context)) continue;
+      await member.leave();
+      if (!this.#members.delete(core)) continue;
+      this.#facts.delete(core);
+      this.#routes.delete(core);
+      this.#introduce();
+      try {
+        const kept = await removeData(this.#config, core, this.#context.platform.disk);
+        logger.info("a broker has left for good", { core });
+        for (const path of kept) logger.warn("logs that its cluster does not know stay here", { core, path });
+      } catch (error) {
+        // The next start tries it again.
+        const reason = messageOf(error);
+        return logger.error("the data of a broker that has left cannot be removed", { core, reason });
+      }
+    }
+    await this.#grow();
+  }
+
+  /** Reloads the configuration and restarts one broker after the other, the first one last. */
+  async restart(): Promise<void> {
+    const { logger, load } = this.#run;
+    if (this.#isRestarting || !this.isReady) {
+      return logger.warn("the brokers are being started already, so they are not restarted");
+    }
+    this.#isRestarting = true;
+    try {
+      this.#config = await load();
+      this.#reservePorts();
+      logger.info("restarting the brokers one after the other");
+      for (const member of [...this.#members.values()].reverse()) {
+        // Others are being started anyway.
+        if (member.isServing && !this.#isStopping) await member.restart();
+      }
+      await this.#grow();
+      logger.info("restarted all brokers");
+      void this.shrink();
+    } catch (error) {
+      logger.error("the brokers go on as they are", { reason: messageOf(error) });
+    } finally {
+      this.#isRestarting = false;
+    }
+  }
+
+  /** Ends all brokers in order, the first one last: the others hand over their partitions by its controller. */
+  async stop(): Promise<void> {
+    this.#isStopping = true;
+    const [first, ...others] = this.#members.values();
+    await first?.stop(Promise.all(others.map((member) => member.stop())));
+  }
+
+  kill(): void {
+    for (const member of this.#members.values()) member.kill();
+  }
+
+  /** The common ready message of all brokers. */
+  ready(startupMs: number): Ready {
+    const nodes = [...this.#members.keys()].flatMap((core) => this.#facts.get(core)?.nodeId ?? []);
+    return { ...this.#facts.get(1)!, startupMs, nodes };
+  }
+
+  #add(core: number): Member {
+    const { process, platform } = this.#context;
+    const { logger } = this.#run;
+    const hostName = process.hostName();
+    /** The config of its current process. */
+    let own = this.#config;
+    const member = new Member(core, {
+      process,
+      platform,
+      logger,
+      key: this.#key,
+      closeTimeoutMs: this.#config.get("log.close.timeout.ms"),
+      isWanted: () => core <= wantedCores(this.#config, this.#context),
+      plan: () => {
+        const settings = core === 1
+          ? firstSettings(this.#config, this.#ports)
+          : otherSettings(this.#config, core, { ports: this.#ports, first: this.#firstAddress() });
+        own = withSettings(this.#config, settings);
+        this.#route(core, routesTo(own, { ready: undefined, hostName }));
+        return { settings, routes: [...this.#routes.values()].flat() };
+      },
+      onReady: (facts) => {
+        this.#facts.set(core, facts);
+        this.#route(core, routesTo(own, { ready: facts, hostName }));
+        this.#introduce();
+        this.#keepPorts(core, facts);
+        logger.info("a broker serves", { core, node: facts.nodeId, address: shownAddresses(facts) });
+      },
+    });
+    this.#members.set(core, member);
+    return member;
+  }
+
+  /** Ports that the system has chosen stay as they are when a broker starts again: clients know them. */
+  #keepPorts(core: number, { listeners, http }: Ready): void {
+    for (const wish of configuredListeners(this.#config, "broker")) {
+      const address = listeners[wish.name];
+      if (address !== undefined) this.#ports.keep(core, wish, address.port);
+    }
+    const wish = httpWish(this.#config);
+    if (core === 1 && wish !== null && http !== null) this.#ports.keep(core, wish, http.port);
+  }
+
+  /** Tells all brokers new ways to one of them. Its earlier ways stay until others replace them. */
+  #route(core: number, routes: readonly LocalRoute[]): void {
+    const isReplaced = (old: LocalRoute) =>
+      routes.some((one) => isSameAddress(one.advertised, old.advertised));
+    this.#routes.set(core, [...routes, ...(this.#routes.get(core) ?? []).filter((old) => !isReplaced(old))]);
+    for (const member of this.#members.values()) member.say({ routes: [...this.#routes.values()].flat() });
+  }
+
+  /** Sends the HTTP addresses of the others to the first broker. */
+  #introduce(): void {
+    const neighbours = [...this.#facts].flatMap(([core, { nodeId, http }]) =>
+      core === 1 || http === null ? [] : [[nodeId, http] as const]
+    );
+    this.#members.get(1)?.say({ neighbours });
+  }
+
+  /** Where the other brokers reach the first one. */
+  #firstAddress(): Address {
+    const name = interBrokerListener(this.#config);
+    const listener = configuredListeners(this.#config, "broker").find((one) => one.name === name)!;
+    return endpointOf(listener, this.#facts.get(1)!.listeners[name]!, this.#context.process.hostName());
+  }
+}

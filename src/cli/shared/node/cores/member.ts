@@ -1,0 +1,173 @@
+/** One of the brokers of this machine, as its parent process sees it. */
+
+import { encodeUtf8 } from "../../../../core/bytes.ts";
+import { messageOf } from "../../../../core/errors.ts";
+import type { Logger } from "../../../../core/logger.ts";
+import { formatAddress } from "../../../../platform/address.ts";
+import type { Platform } from "../../../../platform/platform.ts";
+import type { ChildProcess, Process } from "../../../../platform/process.ts";
+import {
+  type ChildEnd,
+  type SupervisedChild,
+  Supervisor,
+  withOutput,
+} from "../../../../platform/supervisor.ts";
+import { ExitCode } from "../../../context.ts";
+import { CommandError } from "../../../exit.ts";
+import { type Ready, readyIn } from "../ready.ts";
+import { type KeeperWord, LEFT } from "./kept_broker.ts";
+import { MEMBER_VARIABLE, type MemberPlace } from "./member_settings.ts";
+
+/** The pauses before a broker that has ended is started again. */
+const BACKOFF = { firstMs: 100, maxMs: 30_000 };
+/** How much longer than the flush of its logs an orderly end may take. */
+const STOP_GRACE_MS = 15_000;
+
+export interface MemberParts {
+  readonly process: Process;
+  readonly platform: Platform;
+  readonly logger: Logger;
+  /** The secret that the brokers share. */
+  readonly key: string;
+  /** The settings and routes for each start. */
+  plan(): Pick<MemberPlace, "settings" | "routes">;
+  /** Whether the configuration wants it now. */
+  isWanted(): boolean;
+  /** It serves, for the first time or again. */
+  onReady(facts: Ready): void;
+  /** `log.close.timeout.ms`. */
+  readonly closeTimeoutMs: number;
+}
+
+export class Member {
+  readonly core: number;
+  readonly #parts: MemberParts;
+  #supervisor: Supervisor | null = null;
+  #child: ChildProcess | null = null;
+  #isServing = false;
+  #hasServed = false;
+  /** Nothing is left in its directories, and the cluster has forgotten it. */
+  #hasLeft = false;
+  /** Resolves when it has left its cluster permanently; null unless it was asked to. */
+  #left: PromiseWithResolvers<void> | null = null;
+  /** Settled when it serves the next time. */
+  #next = Promise.withResolvers<void>();
+
+  constructor(core: number, parts: MemberParts) {
+    this.core = core;
+    this.#parts = parts;
+  }
+
+  /** Whether it serves now. */
+  get isServing(): boolean {
+    return this.#isServing;
+  }
+
+  /**
+   * Starts the process, and restarts it whenever it ends. Resolves when it is ready, and throws when the first start
+   * fails. The first broker is not restarted in that case: it has the configured ports, and the others need it.
+   */
+  async start(): Promise<void> {
+    const { platform, closeTimeoutMs, logger } = this.#parts;
+    this.#supervisor = new Supervisor({
+      platform,
+      backoff: BACKOFF,
+      stopTimeoutMs: closeTimeoutMs + STOP_GRACE_MS,
+      start: () => this.#startProcess(),
+      onEnded: (end) => this.#onEnded(end),
+      onKill: () => logger.error("killing a broker that does not stop", { core: this.core }),
+    });
+    await this.#next.promise;
+  }
+
+  /** Stops it cleanly and starts it again; resolves when it serves, or is stopped meanwhile. */
+  async restart(): Promise<void> {
+    this.#next = Promise.withResolvers();
+    this.#supervisor?.restart();
+    await this.#next.promise;
+  }
+
+  /**
+   * Asks it to move its replicas to other brokers, leave its cluster and exit, also across restarts. Never resolves
+   * when it is stopped before that.
+   */
+  async leave(): Promise<void> {
+    this.#left ??= Promise.withResolvers();
+    this.say("leave");
+    await this.#left.promise;
+  }
+
+  /** Sends a message to its process, if there is one. */
+  say(word: KeeperWord): void {
+    void this.#child?.write(encodeUtf8(`${JSON.stringify(word)}\n`));
+  }
+
+  /** Stops it cleanly after `turn` has resolved. From now on it is not restarted. */
+  async stop(turn?: Promise<unknown>): Promise<void> {
+    this.#supervisor?.retire();
+    if (turn !== undefined) await turn;
+    this.#next.resolve();
+    await this.#supervisor?.stop();
+  }
+
+  /** Kills its process. */
+  kill(): void {
+    void this.#supervisor?.kill();
+  }
+
+  /** Throws when the configuration is invalid. */
+  #startProcess(): SupervisedChild {
+    const { process, plan, isWanted, key } = this.#parts;
+    const place: MemberPlace = {
+      core: this.core,
+      ...plan(),
+      isWanted: this.#left === null && isWanted(),
+      key,
+    };
+    this.#child = process.startAgain(process.args, { [MEMBER_VARIABLE]: JSON.stringify(place) });
+    const child = withOutput(this.#child, {
+      stdout: (line) => this.#onLine(line),
+      // A slow reader blocks the broker's own output, which limits the buffered data.
+      stderr: (line) => process.stderr.write(encodeUtf8(`${line}\n`)).catch(() => {}),
+    });
+    const ended = child.ended.finally(() => {
+      this.#child = null;
+      this.#isServing = false;
+    });
+    return { ...child, ended };
+  }
+
+  #onLine(line: string): void {
+    if (line === LEFT) this.#hasLeft = true;
+    const facts = readyIn(line);
+    if (facts === null) return;
+    this.#isServing = this.#hasServed = true;
+    this.#parts.onReady(facts);
+    this.#next.resolve();
+    if (this.#left !== null) this.say("leave");
+  }
+
+  #onEnded({ code: exitCode, error, pauseMs }: ChildEnd): "later" | "never" {
+    const { core } = this;
+    const { logger } = this.#parts;
+    const code = exitCode ?? ExitCode.WRONG_USAGE;
+    if (exitCode === null) {
+      logger.error("a broker cannot start as it is configured", { core, reason: messageOf(error) });
+    }
+    if (!this.#hasServed) {
+      this.#next.reject(new CommandError(`broker ${core} of this machine did not start`, code));
+      if (core === 1) return "never";
+    }
+    if (this.#hasLeft) {
+      this.#left?.resolve();
+      return "never";
+    }
+    logger.error("a broker has ended and is started again", { core, code, pauseMs });
+    return "later";
+  }
+}
+
+/** Where clients reach a broker, as the log shows it. */
+export function shownAddresses({ listeners }: Ready): string {
+  return Object.values(listeners).map(formatAddress).join();
+}

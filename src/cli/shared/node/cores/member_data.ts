@@ -1,0 +1,69 @@
+/** Where the brokers of a machine keep their data: the first one in the configured directories, the others within them. */
+
+import type { BrokerConfig } from "../../../../config/broker_config.ts";
+import { partitionIn } from "../../../../log/directory_entries.ts";
+import { STRAY_DIRECTORY_SUFFIX } from "../../../../log/file_names.ts";
+import type { Disk } from "../../../../platform/disk.ts";
+
+/** The directory with those of the other brokers. No partition has such a name. */
+const MEMBERS = "cores";
+const METADATA_LOG = "__cluster_metadata-0";
+
+/** The directories of a node's config. */
+export function directoriesOf(config: BrokerConfig): readonly string[] {
+  return config.get("log.dirs") ?? config.get("log.dir");
+}
+
+/** The directory of another broker that corresponds to the first one's `directory`. */
+export function memberDirectory(directory: string, core: number): string {
+  return core === 1 ? directory : `${directory}/${MEMBERS}/${core}`;
+}
+
+/** The brokers beside the first one that have directories within those of a config, in ascending order. */
+export function otherCores(config: BrokerConfig, disk: Disk): readonly number[] {
+  return coresIn(config.get("metadata.log.dir") ?? directoriesOf(config)[0]!, disk);
+}
+
+/** The same for one directory of the first broker. */
+export function coresIn(home: string, disk: Disk): readonly number[] {
+  if (!disk.exists(`${home}/${MEMBERS}`)) return [];
+  const names = disk.list(`${home}/${MEMBERS}`).map(({ name }) => name);
+  return names.filter((name) => /^\d+$/.test(name)).map(Number).sort((one, other) => one - other);
+}
+
+/** The logs in a broker's directories that hold records of topics, also those that the cluster does not know. */
+export function logsIn(directories: readonly string[], disk: Disk): string[] {
+  return directories.filter((directory) => disk.exists(directory)).flatMap((directory) => {
+    const isLog = (name: string) =>
+      name.endsWith(STRAY_DIRECTORY_SUFFIX) || partitionIn(disk, directory, name) !== null;
+    const names = disk.list(directory).map(({ name }) => name);
+    return names.filter((name) => name !== METADATA_LOG && isLog(name)).map((name) => `${directory}/${name}`);
+  });
+}
+
+/** Removes the data of a broker that has left its cluster; directories that still have records are only renamed. */
+export async function removeData(config: BrokerConfig, core: number, disk: Disk): Promise<readonly string[]> {
+  const metadata = config.get("metadata.log.dir");
+  const homes = new Set([...directoriesOf(config), ...(metadata === null ? [] : [metadata])]);
+  const kept: string[] = [];
+  for (const home of homes) {
+    const directory = memberDirectory(home, core);
+    if (logsIn([directory], disk).length === 0) await disk.removeAside(directory);
+    else {
+      kept.push(nameOfKept(directory, disk));
+      disk.rename(directory, kept.at(-1)!);
+    }
+    // Apache Kafka opens no directory with others in it that are not partitions.
+    if (disk.exists(`${home}/${MEMBERS}`) && disk.list(`${home}/${MEMBERS}`).length === 0) {
+      disk.remove(`${home}/${MEMBERS}`);
+    }
+  }
+  return kept;
+}
+
+function nameOfKept(directory: string, disk: Disk): string {
+  for (let number = 1;; number++) {
+    const name = `${directory}-left-${number}`;
+    if (!disk.exists(name)) return name;
+  }
+}

@@ -1,0 +1,113 @@
+/** The settings of each broker of a machine, besides the configuration that all of them share. */
+
+import { BrokerConfig } from "../../../../config/broker_config.ts";
+import { httpAddress } from "../../../../http/listen.ts";
+import { configuredListeners } from "../../../../node/listeners.ts";
+import { formatAddress } from "../../../../platform/address.ts";
+import type { LocalRoute } from "../../../../platform/local_routes.ts";
+import type { Address } from "../../../../platform/network.ts";
+import { directoriesOf, memberDirectory } from "./member_data.ts";
+import type { Ports, PortWish } from "./ports.ts";
+
+/** Configs over the common ones; null takes one away. */
+export type MemberSettings = Readonly<Record<string, string | null>>;
+
+/** The settings of a broker process, as JSON in an environment variable. */
+export interface MemberPlace {
+  /** The first broker is 1: it is the node that there would be without the others. */
+  readonly core: number;
+  readonly settings: MemberSettings;
+  /** Whether the configuration wants it; otherwise it will be asked to leave. */
+  readonly isWanted: boolean;
+  /** The ways to the brokers of this machine that are known at its start. */
+  readonly routes: readonly LocalRoute[];
+  /** The secret that the brokers share. */
+  readonly key: string;
+}
+
+/** The variable in which a broker finds its place. */
+export const MEMBER_VARIABLE = "SLUICE_KEPT_BROKER";
+
+/** The config with other settings over its own. */
+export function withSettings(config: BrokerConfig, settings: MemberSettings): BrokerConfig {
+  const statics = new Map(config.statics);
+  for (const [name, text] of Object.entries(settings)) {
+    if (text === null) statics.delete(name);
+    else statics.set(name, { text, origin: "program" });
+  }
+  return new BrokerConfig(statics);
+}
+
+/** The first broker has the configuration as it is, with the ports that the system has chosen for it. */
+export function firstSettings(config: BrokerConfig, ports: Ports): MemberSettings {
+  const settings: Record<string, string | null> = {};
+  if (config.get("ephemeral")) {
+    settings["ephemeral"] = "false";
+    settings["log.dirs"] = directoriesOf(config).join();
+    settings["metadata.log.dir"] = null;
+  }
+  const isMoved = (wish: PortWish) => ports.of(1, wish) !== wish.address.port;
+  const listeners = [...configuredListeners(config, "controller"), ...configuredListeners(config, "broker")];
+  if (listeners.some(isMoved)) {
+    settings["listeners"] = listeners.map((one) => listenerText(one, ports.of(1, one))).join();
+  }
+  const http = httpWish(config);
+  if (http !== null && isMoved(http)) settings["http.listen"] = addressText(http, ports.of(1, http));
+  return settings;
+}
+
+/** The listeners of another broker than the first. */
+export function listenerSettings(config: BrokerConfig, core: number, ports: Ports): MemberSettings {
+  const listeners = configuredListeners(config, "broker").map((one) => ({
+    ...one,
+    port: ports.of(core, one),
+  }));
+  const advertised = listeners.flatMap(({ name, address, advertised, port }) =>
+    // Users who forward ports forward this many in a row; ports chosen by the system cannot be forwarded.
+    advertised === null || address.port === 0
+      ? []
+      : [`${name}://${formatAddress({ ...advertised, port: advertised.port + port - address.port })}`]
+  );
+  return {
+    "listeners": listeners.map((one) => listenerText(one, one.port)).join(),
+    "advertised.listeners": advertised.length === 0 ? null : advertised.join(),
+  };
+}
+
+/** Another broker has its own id, ports and directories, and joins the first one, which is at `first`. */
+export function otherSettings(
+  config: BrokerConfig,
+  core: number,
+  { ports, first }: { readonly ports: Ports; readonly first: Address },
+): MemberSettings {
+  const metadata = config.get("metadata.log.dir");
+  return {
+    "node.id": null,
+    "broker.id": null,
+    "process.roles": "broker",
+    "cluster.join": formatAddress(first),
+    "controller.listen": null,
+    ...listenerSettings(config, core, ports),
+    "ephemeral": "false",
+    "log.dirs": directoriesOf(config).map((one) => memberDirectory(one, core)).join(),
+    "metadata.log.dir": metadata === null ? null : memberDirectory(metadata, core),
+    // Only the first broker requests it there.
+    "http.listen": httpWish(config) === null ? "off" : "127.0.0.1:0",
+    "http.tls": "false",
+    "schema.registry.listeners": null,
+  };
+}
+
+/** The HTTP server as a listener with a port; null when it is off. */
+export function httpWish(config: BrokerConfig): PortWish | null {
+  const address = httpAddress(config);
+  return address === null ? null : { name: "http", address };
+}
+
+function listenerText(wish: PortWish, port: number): string {
+  return `${wish.name}://${addressText(wish, port)}`;
+}
+
+function addressText({ address: { host } }: PortWish, port: number): string {
+  return formatAddress({ host, port });
+}

@@ -1,0 +1,64 @@
+/**
+ * The ports of a machine's brokers. The first broker has the configured ones, where every client may begin; the others
+ * have the next free ones above them. All keep theirs when they start again.
+ */
+
+import { UsageError } from "../../../../core/errors.ts";
+import { type Address, type Network, NetworkError } from "../../../../platform/network.ts";
+
+/** A listener as it is configured; port 0 leaves the choice to the system. */
+export interface PortWish {
+  readonly name: string;
+  readonly address: Address;
+}
+
+const MAX_PORT = 65_535;
+
+export class Ports {
+  readonly #network: Pick<Network, "listen">;
+  readonly #ports = new Map<string, number>();
+  readonly #taken = new Set<number>();
+
+  constructor(network: Pick<Network, "listen">) {
+    this.#network = network;
+  }
+
+  /** Leaves ports to others that are configured to have them. */
+  reserve(ports: Iterable<number>): void {
+    for (const port of ports) this.#taken.add(port);
+  }
+
+  /** The port of a broker's listener; 0 while the system should choose one. */
+  of(core: number, wish: PortWish): number {
+    const known = this.#ports.get(keyOf(core, wish));
+    if (known !== undefined) return known;
+    const { address: { host, port } } = wish;
+    if (core === 1 || port === 0) return port;
+    for (let next = port + 1; next <= MAX_PORT; next++) {
+      if (this.#taken.has(next) || !this.#isFree({ host, port: next })) continue;
+      this.keep(core, wish, next);
+      return next;
+    }
+    throw new UsageError(`listeners: no port above ${port} is free for broker ${core} of this machine`);
+  }
+
+  /** Remembers the port of a broker for its next start. */
+  keep(core: number, wish: PortWish, port: number): void {
+    this.#ports.set(keyOf(core, wish), port);
+    this.#taken.add(port);
+  }
+
+  #isFree(address: Address): boolean {
+    try {
+      this.#network.listen(address).close();
+      return true;
+    } catch (error) {
+      if (error instanceof NetworkError && error.code === "address-in-use") return false;
+      throw error;
+    }
+  }
+}
+
+function keyOf(core: number, { name, address: { host, port } }: PortWish): string {
+  return `${core} ${name} ${host}:${port}`;
+}

@@ -1,0 +1,29 @@
+/** How the brokers of a machine reach each other, whatever they advertise. */
+
+import type { BrokerConfig } from "../../../../config/broker_config.ts";
+import { configuredListeners, controllerAddresses, endpointOf } from "../../../../node/listeners.ts";
+import { type LocalRoute, localRoute } from "../../../../platform/local_routes.ts";
+import type { Ready } from "../ready.ts";
+
+/**
+ * The routes to the listeners of a node with this config. Before the node is `ready`, those on ports that the system
+ * chooses are missing.
+ */
+export function routesTo(
+  config: BrokerConfig,
+  { ready, hostName }: {
+    readonly ready: Pick<Ready, "nodeId" | "listeners" | "controller"> | undefined;
+    readonly hostName: string;
+  },
+): LocalRoute[] {
+  const routes = configuredListeners(config, "broker").map((listener) => {
+    const bound = ready?.listeners[listener.name] ?? listener.address;
+    return localRoute(endpointOf(listener, bound, hostName), bound);
+  });
+  if (ready?.controller) {
+    const { controller, nodeId } = ready;
+    const advertised = controllerAddresses(config, { nodeId, bound: controller, hostName });
+    routes.push(...advertised.map((address) => localRoute(address, controller)));
+  }
+  return routes.filter(({ local }) => local.port !== 0);
+}

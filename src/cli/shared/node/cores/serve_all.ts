@@ -1,0 +1,46 @@
+/** The command that runs several brokers on one machine as it would run one: it starts them, and ends with one signal. */
+
+import type { BrokerConfig } from "../../../../config/broker_config.ts";
+import type { Process } from "../../../../platform/process.ts";
+import { type CliContext, print } from "../../../context.ts";
+import { releaseCodeWhileIdle } from "../idle_memory.ts";
+import { readyLine } from "../ready.ts";
+import { Machine, type MachineRun } from "./machine.ts";
+
+/** Starts all brokers, reports when they are ready, and stops them on a signal. */
+export async function serveAll(config: BrokerConfig, run: MachineRun, context: CliContext): Promise<void> {
+  const { process, platform } = context;
+  const machine = new Machine(config, run, context);
+  run.lastSteps.push(() => machine.kill());
+  const endRelease = releaseCodeWhileIdle(process, platform);
+  const releaseSignal = process.onSignal("SIGHUP", () => {
+    if (hasLostTerminal(process)) run.stop("SIGHUP");
+    else void machine.restart();
+  });
+  try {
+    await Promise.race([machine.start(), run.stopped]);
+    if (machine.isReady) {
+      const ready = machine.ready(platform.clock.monotonicMs());
+      const options = { format: config.get("logging.format"), isHttpSecure: config.get("http.tls") };
+      await print(context, readyLine(ready, options)).catch(() => {});
+      process.tellReady();
+      void machine.shrink();
+    }
+    run.logger.info("stopping all brokers of this machine", { signal: await run.stopped });
+  } finally {
+    releaseSignal();
+    endRelease();
+    await machine.stop();
+  }
+}
+
+/** For a service, SIGHUP means restart; otherwise it means that the terminal was closed. */
+export function hasLostTerminal(
+  { stdin, stdout, stderr, outlivesTerminal }: Pick<
+    Process,
+    "stdin" | "stdout" | "stderr" | "outlivesTerminal"
+  >,
+): boolean {
+  if (outlivesTerminal) return false;
+  return stdin.isLost() || (!stdin.isTerminal && (stdout.isTerminal || stderr.isTerminal));
+}

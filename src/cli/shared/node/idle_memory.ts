@@ -1,0 +1,41 @@
+/** An idle node releases the memory of unused code. */
+
+import type { Clock, Timers } from "../../../platform/platform.ts";
+import type { Process } from "../../../platform/process.ts";
+
+/** How often it is looked whether the node is idle. */
+const INTERVAL_MS = 2_000;
+/** A node that uses less of a processor is idle: its upkeep takes about 0.4 %. */
+const IDLE_SHARE = 0.01;
+
+/**
+ * Releases the memory of the program's code from time to time while the process is idle. The pages that are still
+ * needed are mapped again, which costs about half a millisecond each time. Call the result to stop.
+ */
+export function releaseCodeWhileIdle(
+  process: Pick<Process, "cpu" | "codeRelease">,
+  { clock, timers }: { readonly clock: Clock; readonly timers: Timers },
+): () => void {
+  const usedMs = () => {
+    const { userMs, systemMs } = process.cpu();
+    return userMs + systemMs;
+  };
+  let release: (() => void) | null | undefined;
+  let beforeMs = clock.monotonicMs();
+  let usedBeforeMs = usedMs();
+  const look = () => {
+    const nowMs = clock.monotonicMs();
+    const nowUsedMs = usedMs();
+    const isIdle = nowUsedMs - usedBeforeMs < (nowMs - beforeMs) * IDLE_SHARE;
+    beforeMs = nowMs;
+    usedBeforeMs = nowUsedMs;
+    if (isIdle) {
+      // The preparation takes some milliseconds, so it waits until the process is idle.
+      release ??= process.codeRelease?.() ?? null;
+      release?.();
+    }
+    if (release !== null) timer = timers.after(INTERVAL_MS, look);
+  };
+  let timer = timers.after(INTERVAL_MS, look);
+  return () => timer.cancel();
+}

@@ -1,0 +1,46 @@
+/** The single line on standard output that reports that a node is ready. */
+
+import { VERSION } from "../../../core/version.ts";
+import type { Address } from "../../../platform/network.ts";
+import { formatAddress } from "../../../platform/address.ts";
+
+/** The content of the line. */
+export interface Ready {
+  readonly nodeId: number;
+  readonly clusterId: string;
+  readonly roles: readonly string[];
+  /** The real addresses by listener name; empty without the broker role. */
+  readonly listeners: Readonly<Record<string, Address>>;
+  /** Where other nodes reach the controller; null without the controller role. */
+  readonly controller: Address | null;
+  /** The address of health, metrics, REST and dashboard; null when they are off. */
+  readonly http: Address | null;
+  readonly dataDir: string;
+  /** From the start of the program to being ready, in milliseconds. */
+  readonly startupMs: number;
+  /** The ids of all brokers that one command runs on this machine, this one first; only where there are several. */
+  readonly nodes?: readonly number[];
+}
+
+/** Parses a line in JSON; null for other lines. */
+export function readyIn(line: string): Ready | null {
+  return line.startsWith('{"event":"ready"') ? JSON.parse(line) as Ready : null;
+}
+
+/** `isHttpSecure`: whether HTTP is served with TLS. */
+export function readyLine(
+  ready: Ready,
+  { format, isHttpSecure = false }: { readonly format: "text" | "json"; readonly isHttpSecure?: boolean },
+): string {
+  const startupMs = Math.round(ready.startupMs);
+  if (format === "json") return JSON.stringify({ event: "ready", ...ready, startupMs }) + "\n";
+  const { nodeId, listeners, controller, http, dataDir, nodes } = ready;
+  const addresses = Object.entries(listeners).map(([name, address]) => `${formatAddress(address)} (${name})`);
+  if (addresses.length === 0 && controller !== null) {
+    addresses.push(`${formatAddress(controller)} (controllers only)`);
+  }
+  const page = http === null ? "" : `${isHttpSecure ? "https" : "http"}://${formatAddress(http)}, `;
+  const who = nodes === undefined ? `node ${nodeId}` : `nodes ${nodes.join(", ")}`;
+  return `sluice ${VERSION} serves on ${addresses.join(", ")} as ${who}, ${page}` +
+    `data in ${dataDir}, ready in ${startupMs} ms\n`;
+}

@@ -1,0 +1,139 @@
+/** Runs a node, or several on the cores of this machine, until a signal ends it. */
+
+import type { BrokerConfig } from "../../../config/broker_config.ts";
+import type { LoadedConfig } from "../../../config/load.ts";
+import { debugging } from "../../../core/debugging.ts";
+import { messageOf } from "../../../core/errors.ts";
+import type { Logger } from "../../../core/logger.ts";
+import { makeEphemeralDirectory } from "../../../platform/adapters/ephemeral_directory.ts";
+import { withLocalRoutes } from "../../../platform/local_routes.ts";
+import { LogOutput } from "../../../platform/log_output.ts";
+import type { Program } from "../../../stream/deploy/programs.ts";
+import { type CliContext, ExitCode } from "../../context.ts";
+import { needsSeveral } from "./cores/core_count.ts";
+import { KeptBroker } from "./cores/kept_broker.ts";
+import { directoriesOf } from "./cores/member_data.ts";
+import { withSettings } from "./cores/member_settings.ts";
+
+/** The dependencies of a node beside its config. */
+export interface Run {
+  readonly logger: Logger;
+  /** Where the data is. */
+  readonly directories: readonly string[];
+  /** Resolves with the first signal to stop. */
+  readonly stopped: Promise<string>;
+  /** Stops the node as a signal does. */
+  stop(signal: string): void;
+  /** Functions to call before the process exits at once, the last one first. */
+  readonly lastSteps: (() => void)[];
+  /** Null unless another process keeps this one, beside others on the same machine. */
+  readonly kept: KeptBroker | null;
+  /** Throws for a deployed program that this node must not run. */
+  readonly checkProgram?: (program: Program) => void;
+}
+
+/** Starts a node with the settings that `load` finds, reports when it is ready, and stops it on a signal. */
+export async function runBroker(
+  load: (context: CliContext) => Promise<LoadedConfig>,
+  given: CliContext,
+  options: Pick<Run, "checkProgram"> = {},
+): Promise<number> {
+  const kept = KeptBroker.in(given.process);
+  const context = kept === null
+    ? given
+    : { ...given, process: kept.process, platform: withLocalRoutes(given.platform, () => kept.routes) };
+  const { process, platform } = context;
+  debugging.overwritesRequests = process.env("SLUICE_DEBUG") === "requests";
+  const loaded = await load(context);
+  const config = kept === null ? dataPlace(loaded.config, context) : kept.settle(loaded.config);
+  const output = new LogOutput({
+    stream: process.stderr,
+    clock: platform.clock,
+    level: config.get("logging.level"),
+    format: config.get("logging.format"),
+  });
+  const logger = kept === null ? output.logger : output.logger.with({ core: kept.core });
+  if (kept === null) {
+    for (const note of loaded.notes) logger.info(note);
+    for (const warning of loaded.warnings) logger.warn(warning);
+  }
+  const directories = directoriesOf(config);
+  const removeData = () => directories.forEach((path) => platform.disk.remove(path));
+  const lastSteps = config.get("ephemeral") ? [removeData] : [];
+  const isSeveral = kept === null && needsSeveral(config, context);
+  const stop = stopRequests(context, logger, { hasRestart: isSeveral, cleanUp: () => takeSteps(lastSteps) });
+  process.onUncaught((error) => {
+    const stack = error instanceof Error ? error.stack : undefined;
+    logger.error("stopping: an error that nobody handles", { error: messageOf(error), stack });
+    void output.flush().then(() => process.exit(ExitCode.FAILED));
+  });
+  const run: Run = {
+    logger,
+    directories,
+    stopped: stop.requested,
+    stop: stop.ask,
+    lastSteps,
+    kept,
+    ...options,
+  };
+  try {
+    if (isSeveral) {
+      const loadAgain = async () => {
+        const { config: fresh } = await load(context);
+        return fresh.get("ephemeral") ? withDataIn(directories.join(), fresh) : fresh;
+      };
+      await (await import("./cores/serve_all.ts")).serveAll(config, { ...run, load: loadAgain }, context);
+    } else await (await import("./serve.ts")).serveNode(config, run, context);
+    return ExitCode.DONE;
+  } finally {
+    stop.release();
+    takeSteps(lastSteps);
+    await output.flush();
+  }
+}
+
+function takeSteps(steps: (() => void)[]): void {
+  for (let step = steps.pop(); step !== undefined; step = steps.pop()) step();
+}
+
+/** Where the data goes: for an ephemeral node, a new directory. */
+function dataPlace(config: BrokerConfig, { platform }: CliContext): BrokerConfig {
+  if (!config.get("ephemeral")) return config;
+  return withDataIn(makeEphemeralDirectory(platform.disk), config);
+}
+
+/** The same config with its data in another directory. */
+function withDataIn(directory: string, config: BrokerConfig): BrokerConfig {
+  return withSettings(config, { "log.dirs": directory, "metadata.log.dir": null });
+}
+
+/** Signals within this time are one request: `timeout` and npx pass on a signal that the process group gets, too. */
+const SAME_SIGNAL_MS = 250;
+
+/** The first signal stops the node gracefully; the second ends the process at once. */
+export function stopRequests(
+  { process, platform: { clock } }: CliContext,
+  logger: Logger,
+  { hasRestart, cleanUp }: { readonly hasRestart: boolean; cleanUp(): void },
+): { readonly requested: Promise<string>; ask(signal: string): void; release(): void } {
+  const { promise, resolve } = Promise.withResolvers<string>();
+  let askedMs: number | null = null;
+  const ask = (signal: string) => {
+    if (askedMs !== null) {
+      if (clock.monotonicMs() - askedMs < SAME_SIGNAL_MS) return;
+      logger.warn("a second signal ends the process at once", { signal });
+      cleanUp();
+      process.exit(ExitCode.INTERRUPTED);
+    }
+    askedMs = clock.monotonicMs();
+    resolve(signal);
+  };
+  const signals = hasRestart ? ["SIGINT", "SIGTERM"] as const : ["SIGINT", "SIGTERM", "SIGHUP"] as const;
+  const handlers = signals.map((signal) =>
+    process.onSignal(signal, () => {
+      if (signal === "SIGHUP" && process.outlivesTerminal) logger.info("ignoring SIGHUP, as under nohup");
+      else ask(signal);
+    })
+  );
+  return { requested: promise, ask, release: () => handlers.forEach((remove) => remove()) };
+}

@@ -1,0 +1,87 @@
+/** Runs one node in this process. */
+
+import type { BrokerConfig } from "../../../config/broker_config.ts";
+import { Node, type NodeOptions } from "../../../node/node.ts";
+import { NetworkError } from "../../../platform/network.ts";
+import { type CliContext, ExitCode, print } from "../../context.ts";
+import { CommandError } from "../../exit.ts";
+import { routesTo } from "./cores/routes.ts";
+import { releaseCodeWhileIdle } from "./idle_memory.ts";
+import { readyLine } from "./ready.ts";
+import type { Run } from "./run.ts";
+
+/** How long a start may still take after a signal to stop, in milliseconds. */
+const START_GRACE_MS = 3_000;
+
+/** Starts a node, reports when it is ready, and stops it on a signal. */
+export async function serveNode(config: BrokerConfig, run: Run, context: CliContext): Promise<void> {
+  const { process, platform } = context;
+  const { logger, directories, kept } = run;
+  const failed = Promise.withResolvers<never>();
+  failed.promise.catch(() => {});
+  const neighbours = kept === null ? {} : { neighbours: kept.neighbours };
+  const starting = startNode(config, context, { logger, onFailure: failed.reject, ...neighbours });
+  const node = await Promise.race([starting, failed.promise, stoppedAtStart(run.stopped, context)]);
+  const startupMs = platform.clock.monotonicMs();
+  const ready = {
+    nodeId: node.id,
+    clusterId: node.clusterId,
+    roles: node.roles,
+    listeners: Object.fromEntries(node.addresses),
+    controller: node.controllerAddress,
+    http: node.httpAddress,
+    dataDir: directories.join(),
+    startupMs,
+  };
+  const format = kept === null ? config.get("logging.format") : "json";
+  // The parent process may have closed the output; the broker continues.
+  await print(context, readyLine(ready, { format, isHttpSecure: config.get("http.tls") })).catch(() => {});
+  process.tellReady();
+  const endRelease = releaseCodeWhileIdle(process, platform);
+  const routes = () => kept?.routes ?? routesTo(config, { ready, hostName: process.hostName() });
+  const programs = config.get("stream.deploy.enable") && node.roles.includes("broker")
+    ? (await import("../programs/host.ts")).startPrograms(
+      node,
+      { config, routes, check: run.checkProgram },
+      context,
+    )
+    : null;
+  const ends: Promise<string | void>[] = [run.stopped, failed.promise];
+  const leave = async () => await (await import("./cores/leave.ts")).leaveForGood(node, run, context);
+  if (kept !== null) ends.push(kept.leaving.then(leave));
+  if (kept?.isWanted === true) void (await import("./cores/leave.ts")).stayAfterAll(node, run, context);
+  try {
+    const signal = await Promise.race(ends) ?? undefined;
+    logger.info("stopping", { signal });
+  } finally {
+    endRelease();
+    await programs?.stop();
+    await node.stop();
+    const uptimeMs = Math.round(platform.clock.monotonicMs() - startupMs);
+    logger.info("stopped", { uptimeMs, pid: process.pid });
+  }
+}
+
+async function startNode(
+  config: BrokerConfig,
+  { platform, process }: CliContext,
+  more: Pick<NodeOptions, "logger" | "onFailure" | "neighbours">,
+): Promise<Node> {
+  try {
+    return await Node.start({ platform, config, hostName: process.hostName(), usage: process, ...more });
+  } catch (error) {
+    if (error instanceof NetworkError && error.code === "address-in-use") {
+      throw new CommandError(
+        `${error.message}; is another node running? --listen or --http takes another address`,
+      );
+    }
+    throw error;
+  }
+}
+
+/** Rejects when a node that must stop has not finished its start after a timeout. */
+async function stoppedAtStart(stopped: Promise<string>, { platform }: CliContext): Promise<never> {
+  const signal = await stopped;
+  await platform.timers.sleep(START_GRACE_MS);
+  throw new CommandError(`${signal} came before the node had started`, ExitCode.INTERRUPTED);
+}

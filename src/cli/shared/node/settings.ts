@@ -1,0 +1,105 @@
+/** From the flags of `sluice broker` to the config of a node. */
+
+import { withImageSecrets } from "../../../config/image_secrets.ts";
+import { loadConfig, type LoadedConfig } from "../../../config/load.ts";
+import { formatAddress } from "../../../platform/address.ts";
+import type { CliContext } from "../../context.ts";
+import type { NodeOptions } from "./flags.ts";
+
+/** The settings that the flags stand for, under Kafka's names. */
+function flagSettings(options: NodeOptions): (readonly [string, string])[] {
+  const settings = [...options.set];
+  const add = (name: string, value: string | number | undefined) => {
+    if (value !== undefined) settings.push([name, String(value)]);
+  };
+  add("node.id", options.nodeId);
+  add("process.roles", options.roles);
+  add("broker.cores", options.cores);
+  const protocol = protocolOf(options);
+  add("listeners", options.listen && `${protocol}://${formatAddress(options.listen)}`);
+  add("advertised.listeners", options.advertise && `${protocol}://${formatAddress(options.advertise)}`);
+  add("controller.listen", options.controllerListen && formatAddress(options.controllerListen));
+  add("controller.quorum.voters", options.controllers);
+  add("cluster.join", options.join);
+  add("log.dirs", options.dataDir);
+  const isReader = options.readOnlyFrom !== undefined;
+  add("ephemeral", options.ephemeral || isReader && options.dataDir === undefined ? "true" : undefined);
+  add("remote.storage.url", options.readOnlyFrom);
+  add("remote.storage.read.only", isReader ? "true" : undefined);
+  add("http.listen", options.http);
+  add("cluster.first.users", options.addScram.length === 0 ? undefined : options.addScram.join("\n"));
+  add("broker.rack", options.rack);
+  add("logging.level", options.logLevel);
+  add("logging.format", options.logFormat);
+  return [
+    ...(options.tls === undefined ? [] : tlsSettings(options, options.tls)),
+    ...(options.users === undefined ? [] : loginSettings(options, options.users)),
+    ...settings,
+  ];
+}
+
+function protocolOf({ tls, users }: Pick<NodeOptions, "tls" | "users">): string {
+  if (users === undefined) return tls === undefined ? "PLAINTEXT" : "SSL";
+  return tls === undefined ? "SASL_PLAINTEXT" : "SASL_SSL";
+}
+
+/** Requires a login from clients, other nodes and users of HTTP. */
+function loginSettings(options: NodeOptions, file: string): [string, string][] {
+  const protocol = protocolOf(options);
+  const settings: [string, string][] = [["cluster.first.users.file", file], ["http.login", "true"]];
+  if (options.tls === undefined) {
+    settings.push([
+      "listener.security.protocol.map",
+      "CONTROLLER:SASL_PLAINTEXT,SASL_PLAINTEXT:SASL_PLAINTEXT",
+    ]);
+  } else {
+    // A client with a password needs no certificate. Controllers still show theirs.
+    for (const listener of ["sasl_ssl", "http"]) {
+      settings.push([`listener.name.${listener}.ssl.client.auth`, "none"]);
+    }
+  }
+  if (options.config === undefined && options.listen === undefined) {
+    settings.push(["listeners", `${protocol}://127.0.0.1:9092`]);
+  }
+  return settings;
+}
+
+/** TLS for all connections of a node, from one file; explicit configs take precedence. */
+function tlsSettings({ config, listen, http }: NodeOptions, file: string): [string, string][] {
+  const settings: [string, string][] = [
+    ["ssl.keystore.location", file],
+    ["ssl.truststore.location", file],
+    ["ssl.client.auth", "required"],
+    // On this machine alone browsers need no certificate of their own.
+    ["http.tls", String(http !== undefined && !/^(127\.|localhost:|\[::1\]|off$)/i.test(http))],
+    ["listener.security.protocol.map", "CONTROLLER:SSL,SSL:SSL,SASL_SSL:SASL_SSL,PLAINTEXT:PLAINTEXT"],
+  ];
+  if (config === undefined && listen === undefined) settings.push(["listeners", "SSL://127.0.0.1:9092"]);
+  return settings;
+}
+
+/** Loads the config of a node. Throws `UsageError` for wrong values. */
+export function loadSettings(options: NodeOptions, context: CliContext): Promise<LoadedConfig> {
+  return loadFlags(flagSettings(options), options.config, context);
+}
+
+/** Loads a config from settings of the command line, a config file and the environment. Throws `UsageError`. */
+export async function loadFlags(
+  flags: readonly (readonly [string, string])[],
+  file: string | undefined,
+  { process, platform }: CliContext,
+): Promise<LoadedConfig> {
+  const environment = withImageSecrets(process.environment(), platform.disk);
+  const defaults = environment["SLUICE_CONFIG"];
+  return await loadConfig({
+    flags,
+    environment,
+    readFile: (path) => platform.disk.readFile(path),
+    ...(defaults ? { defaults: readConfigFile(defaults, platform.disk) } : {}),
+    ...(file === undefined ? {} : { file: readConfigFile(file, platform.disk) }),
+  });
+}
+
+function readConfigFile(name: string, disk: CliContext["platform"]["disk"]) {
+  return { name, content: disk.readFile(name) };
+}

@@ -1,0 +1,105 @@
+/** Runs the programs that are deployed to the cluster of a broker, each as a process of this executable. */
+
+import { join } from "node:path";
+import type { BrokerConfig } from "../../../config/broker_config.ts";
+import { formatProperties } from "../../../config/properties_file.ts";
+import type { Node } from "../../../node/node.ts";
+import type { WatchLimits } from "../../../platform/adapters/watchdog.ts";
+import type { LocalRoute } from "../../../platform/local_routes.ts";
+import type { ChildProcess, Process } from "../../../platform/process.ts";
+import type { SupervisedChild } from "../../../platform/supervisor.ts";
+import { ProgramHost } from "../../../stream/deploy/host.ts";
+import type { Program } from "../../../stream/deploy/programs.ts";
+import type { CliContext } from "../../context.ts";
+import { followLines } from "../../../platform/lines.ts";
+import { LIMITS_VARIABLE } from "./kept_program.ts";
+import { type Access, ProgramAccess } from "./program_access.ts";
+
+/** How long the output of an ended process may stay open, in milliseconds: a process that it started may have it. */
+const OUTPUT_GRACE_MS = 1_000;
+/** The longest delay of a timer, in milliseconds. */
+const MAX_DELAY_MS = 2_147_483_647;
+
+/** Runs them from now on, until the host is stopped. They reach the brokers of this machine by `routes`. */
+export function startPrograms(
+  node: Node,
+  { config, routes, check }: {
+    readonly config: BrokerConfig;
+    routes(): readonly LocalRoute[];
+    /** Throws for a program that must not start. */
+    readonly check: ((program: Program) => void) | undefined;
+  },
+  context: CliContext,
+): ProgramHost {
+  const access = new ProgramAccess(node, config, context);
+  const limits: WatchLimits = {
+    maxMemoryBytes: config.get("stream.deploy.max.memory.bytes"),
+    maxBusyMs: config.get("stream.deploy.max.busy.ms"),
+  };
+  return new ProgramHost({
+    brokerId: node.id,
+    replicationFactor: config.get("offsets.topic.replication.factor"),
+    openClient: () => node.openClient("sluice-stream-programs"),
+    onFailing: (name, isFailing) => node.noteProgram(name, isFailing),
+    start: async (program, onLine) => {
+      check?.(program);
+      const given = await access.of(program.deployedBy);
+      return startProgram(program, given, { limits, routes: routes(), onLine }, context);
+    },
+  });
+}
+
+/** Starts the process of a program. The folder with its code and its login is removed when it has ended, or cannot start. */
+export function startProgram(
+  program: Program,
+  access: Access,
+  { limits, routes = [], onLine }: {
+    readonly limits: WatchLimits;
+    readonly routes?: readonly LocalRoute[];
+    onLine(line: string): void;
+  },
+  { process, platform: { clock, disk, timers } }: CliContext,
+): SupervisedChild {
+  const folder = process.makeTemporaryDirectory("sluice-stream-");
+  let child: ChildProcess;
+  try {
+    const words = writeFiles(folder, program, access, process);
+    child = process.startAgain(words, { [LIMITS_VARIABLE]: JSON.stringify({ ...limits, routes }) }, {
+      isGroup: true,
+    });
+  } catch (error) {
+    disk.remove(folder);
+    throw error;
+  }
+  const renewal = access.renewMs === null
+    ? null
+    : timers.after(Math.min(access.renewMs - clock.wallMs(), MAX_DELAY_MS), () => child.signal("SIGTERM"));
+  const outputs = Promise.all([followLines(child.stdout, onLine), followLines(child.stderr, onLine)]);
+  const ended = async () => {
+    const code = await child.ended;
+    renewal?.cancel();
+    disk.remove(folder);
+    await Promise.race([outputs, timers.sleep(OUTPUT_GRACE_MS)]);
+    return code;
+  };
+  return { ended: ended(), signal: (signal) => child.signal(signal) };
+}
+
+/** Writes what the process reads, and returns the words that start it. */
+function writeFiles(
+  folder: string,
+  { name, text, flags }: Program,
+  { bootstrap, settings }: Access,
+  process: Process,
+): readonly string[] {
+  const program = join(folder, `${name}.mjs`);
+  const config = join(folder, "client.properties");
+  process.writeOwnFile(program, text);
+  process.writeOwnFile(config, formatProperties(settings));
+  return [
+    ...["stream", "run", program, `--application-id=${name}`, "--config", config, "-b", bootstrap],
+    ...Object.entries(flags).map(([flag, value]) =>
+      value === "" && !flag.includes("=") ? `--${flag}` : `--${flag}=${value}`
+    ),
+  ];
+}

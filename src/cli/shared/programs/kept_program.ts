@@ -1,0 +1,40 @@
+/** A deployed program, as it sees the broker that keeps its process: it has limits, and reports what it does. */
+
+import { encodeUtf8 } from "../../../core/bytes.ts";
+import { type WatchLimits, watchThisProcess } from "../../../platform/adapters/watchdog.ts";
+import type { LocalRoute } from "../../../platform/local_routes.ts";
+import type { Process } from "../../../platform/process.ts";
+import { type ProgramWord, WORD_MARK } from "../../../stream/deploy/keeper.ts";
+import { KeptProcess } from "../../kept_process.ts";
+
+/** An older broker, whose executable was replaced while it runs, gives no routes. */
+type Place = WatchLimits & { readonly routes?: readonly LocalRoute[] };
+
+/** The environment variable with the {@link WatchLimits} of a program, and its ways to the brokers of its machine. */
+export const LIMITS_VARIABLE = "SLUICE_STREAM_LIMITS";
+
+export class KeptProgram {
+  /** Its environment. */
+  readonly process: Process;
+  readonly routes: readonly LocalRoute[];
+  /** How much memory its stores may take, in bytes. */
+  readonly stateBytes: number;
+
+  /** Null for a program that a user runs. */
+  static in(process: Process): KeptProgram | null {
+    const limits = process.env(LIMITS_VARIABLE);
+    return limits === undefined ? null : new KeptProgram(process, JSON.parse(limits) as Place);
+  }
+
+  private constructor(process: Process, { routes = [], ...limits }: Place) {
+    const kept = new KeptProcess(process, LIMITS_VARIABLE);
+    watchThisProcess(limits, WORD_MARK, () => kept.stop());
+    this.process = kept.process;
+    this.routes = routes;
+    this.stateBytes = limits.maxMemoryBytes / 2;
+  }
+
+  tell(word: ProgramWord): void {
+    this.process.stderr.writeNow(encodeUtf8(`${WORD_MARK}${JSON.stringify(word)}\n`));
+  }
+}

@@ -1,0 +1,122 @@
+/**
+ * How deployed programs connect to the cluster: with the permissions of the user who deployed them. Where
+ * clients log in, the broker gets a delegation token of that user for them (KIP-48, KIP-373).
+ */
+
+import { callController } from "../../../client/admin/call.ts";
+import { BrokerError } from "../../../client/errors.ts";
+import type { BrokerConfig } from "../../../config/broker_config.ts";
+import { listenerSetting } from "../../../config/listener_settings.ts";
+import { UsageError } from "../../../core/errors.ts";
+import { type ConfiguredListener, configuredListeners, endpointOf } from "../../../node/listeners.ts";
+import type { Node } from "../../../node/node.ts";
+import { interBrokerListener } from "../../../node/peer_login.ts";
+import { formatAddress } from "../../../platform/address.ts";
+import { ErrorCode } from "../../../protocol/error_codes.ts";
+import { createDelegationToken } from "../../../protocol/messages/38_create_delegation_token.ts";
+import { parsePrincipal } from "../../../security/delegation_tokens.ts";
+import { toBase64 } from "../../../security/sasl/scram_messages.ts";
+import type { CliContext } from "../../context.ts";
+
+/** The environment of a program's process. */
+export interface Access {
+  readonly bootstrap: string;
+  /** Kafka's client configs. */
+  readonly settings: ReadonlyMap<string, string>;
+  /** When it has to start again with new settings, in Unix milliseconds; null for never. */
+  readonly renewMs: number | null;
+}
+
+interface Token {
+  readonly jaas: string;
+  readonly renewMs: number;
+}
+
+const TRUST = [
+  "ssl.truststore.location",
+  "ssl.truststore.password",
+  "ssl.truststore.type",
+  "ssl.truststore.certificates",
+  "ssl.endpoint.identification.algorithm",
+] as const;
+
+/** The part of the lifetime of a token after which a program gets the next one. */
+const RENEWED_AFTER = 0.8;
+
+export class ProgramAccess {
+  readonly #node: Node;
+  readonly #config: BrokerConfig;
+  readonly #context: CliContext;
+  /** By principal. */
+  readonly #tokens = new Map<string, Token>();
+
+  constructor(node: Node, config: BrokerConfig, context: CliContext) {
+    this.#node = node;
+    this.#config = config;
+    this.#context = context;
+  }
+
+  /** Throws {@link UsageError} when there is no way to connect as `deployedBy`. */
+  async of(deployedBy: string | null): Promise<Access> {
+    const listener = this.#listener();
+    const { name, protocol } = listener;
+    const settings = new Map<string, string>([["security.protocol", protocol]]);
+    if (protocol.endsWith("SSL")) {
+      for (const config of TRUST) {
+        const value = listenerSetting(this.#config, config, { listener: name });
+        if (value !== null) settings.set(config, value);
+      }
+    }
+    let renewMs: number | null = null;
+    if (protocol.startsWith("SASL_")) {
+      if (deployedBy === null) throw new UsageError("it is not known who has deployed it; deploy it again");
+      const token = await this.#tokenOf(deployedBy);
+      settings.set("sasl.mechanism", "SCRAM-SHA-256").set("sasl.jaas.config", token.jaas);
+      renewMs = token.renewMs;
+    }
+    const endpoint = endpointOf(listener, this.#node.addresses.get(name)!, this.#context.process.hostName());
+    return { bootstrap: formatAddress(endpoint), settings, renewMs };
+  }
+
+  /** The one that brokers use among themselves, unless permissions need another one, where clients have names. */
+  #listener(): ConfiguredListener {
+    const listeners = configuredListeners(this.#config, "broker");
+    const usual = listeners.find(({ name }) => name === interBrokerListener(this.#config))!;
+    if (this.#config.get("authorizer.class.name") === "") return usual;
+    const found = [usual, ...listeners].find(({ protocol }) => protocol.startsWith("SASL_"));
+    if (found !== undefined) return found;
+    throw new UsageError(
+      "authorizer.class.name is set, and programs have the permissions of who deployed them; wanted a listener with " +
+        "SASL, where they can log in",
+    );
+  }
+
+  async #tokenOf(principal: string): Promise<Token> {
+    const nowMs = this.#context.platform.clock.wallMs();
+    const known = this.#tokens.get(principal);
+    if (known !== undefined && nowMs < known.renewMs) return known;
+    const { type, name } = parsePrincipal(principal);
+    const cluster = this.#node.openClient("sluice-stream-programs");
+    try {
+      const request = { ownerPrincipalType: type, ownerPrincipalName: name, renewers: [], maxLifetimeMs: -1 };
+      const response = await callController(cluster, createDelegationToken, request);
+      const { errorCode, tokenId, hmac, issueTimestampMs, expiryTimestampMs } = response;
+      if (errorCode === ErrorCode.DELEGATION_TOKEN_AUTH_DISABLED) {
+        throw new UsageError(
+          "programs log in with delegation tokens; wanted delegation.token.secret.key, the same on all nodes",
+        );
+      }
+      if (errorCode !== ErrorCode.NONE) throw new BrokerError(`get a token of ${principal}`, errorCode);
+      const lifetimeMs = Number(expiryTimestampMs) - Number(issueTimestampMs);
+      const token = {
+        jaas: "org.apache.kafka.common.security.scram.ScramLoginModule required " +
+          `username="${tokenId}" password="${toBase64(hmac)}" tokenauth="true";`,
+        renewMs: nowMs + lifetimeMs * RENEWED_AFTER,
+      };
+      this.#tokens.set(principal, token);
+      return token;
+    } finally {
+      cluster.close();
+    }
+  }
+}

@@ -1,0 +1,53 @@
+/**
+ * Removes the byte order mark that editors, spreadsheets and PowerShell write in front of text, so that it does not
+ * become part of the first record. Text marked as UTF-16 is converted to UTF-8.
+ */
+
+import { encodeUtf8Into } from "../../../core/utf8.ts";
+import type { ByteSource } from "./lines.ts";
+
+/**
+ * The text in UTF-8 without a mark; text without a mark is not changed. JSON has no zero bytes, so that UTF-16 is
+ * recognised there in any case.
+ */
+export function withoutMark(source: ByteSource, { isJson = false } = {}): ByteSource {
+  let current: ByteSource | null = null;
+  return {
+    async read(target) {
+      if (current !== null) return await current.read(target);
+      // Half of the room, as UTF-16 may need more of it in UTF-8.
+      const count = await source.read(target.subarray(0, target.length >> 1));
+      current = source;
+      const [first, second, third] = target.subarray(0, count);
+      const isMarked = (first === 0xff && second === 0xfe) || (first === 0xfe && second === 0xff);
+      if (isMarked || (isJson && (first === 0 || second === 0))) {
+        const isLittle = isMarked ? first === 0xff : second === 0;
+        const begun = target.slice(isMarked ? 2 : 0, count);
+        current = fromUtf16(source, isLittle ? "utf-16le" : "utf-16be", begun);
+        return await current.read(target);
+      }
+      if (first !== 0xef || second !== 0xbb || third !== 0xbf) return count;
+      target.copyWithin(0, 3, count);
+      // A read of nothing would be the end.
+      return count > 3 ? count - 3 : await source.read(target);
+    },
+  };
+}
+
+/** Converts the stream, beginning with `begun`. A character may be split between two reads. */
+function fromUtf16(source: ByteSource, encoding: "utf-16le" | "utf-16be", begun: Uint8Array): ByteSource {
+  const decoder = new TextDecoder(encoding, { ignoreBOM: true });
+  let pending: Uint8Array | null = begun;
+  return {
+    async read(target) {
+      for (;;) {
+        const piece: Uint8Array = pending ?? new Uint8Array(target.length >> 1);
+        const count: number = pending?.length ?? await source.read(piece);
+        const isEnd = pending === null && count === 0;
+        pending = null;
+        const text = decoder.decode(piece.subarray(0, count), { stream: !isEnd });
+        if (isEnd || text !== "") return encodeUtf8Into(text, target);
+      }
+    },
+  };
+}

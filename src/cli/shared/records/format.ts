@@ -1,0 +1,155 @@
+/** Prints records with a template or as JSON. */
+
+import { toBase64 } from "../../../core/base64.ts";
+import { type ByteWriter, encodeUtf8, textOf } from "../../../core/bytes.ts";
+import { printExact } from "../../../core/exact_json.ts";
+import { UsageError } from "../../../core/errors.ts";
+import { toHex } from "../../../core/hex.ts";
+import type { Long } from "../../../core/long.ts";
+import { visible } from "../../../core/visible.ts";
+import { decodedFields, type ReadableRecord } from "../../../registry/readable_records.ts";
+import { parseEscapes } from "../../escapes.ts";
+
+/** A record and where it came from. */
+export interface Place {
+  readonly topic: string;
+  readonly partition: number;
+}
+
+/** Appends one record to the output. */
+export type RecordPrinter = (output: ByteWriter, record: ReadableRecord, place: Place) => void;
+
+export interface FormatOptions {
+  /** `json`, `raw` or a template. */
+  readonly format: string;
+  /** The text for a null key or value. */
+  readonly nullMarker: string;
+}
+
+/** The printer that a format describes. Throws {@link UsageError} when it is wrong. */
+export function recordPrinter({ format, nullMarker }: FormatOptions): RecordPrinter {
+  if (format === "json") return printJson;
+  if (format === "raw") return (output, record) => output.writeRaw(record.value ?? encodeUtf8(nullMarker));
+  const parts = templateParts(format, encodeUtf8(nullMarker));
+  if (parts.length === 1) return parts[0]!;
+  return (output, record, place) => {
+    for (const print of parts) print(output, record, place);
+  };
+}
+
+/** A printer for each placeholder and each text between them. */
+function templateParts(template: string, nullMarker: Uint8Array): RecordPrinter[] {
+  const printers = placeholders(nullMarker);
+  const parts: RecordPrinter[] = [];
+  const addText = (text: string) => {
+    const bytes = encodeUtf8(text);
+    if (bytes.length > 0) parts.push((output) => output.writeRaw(bytes));
+  };
+  let text = "";
+  for (let at = 0; at < template.length; at++) {
+    const letter = template[at]!;
+    if (letter === "\\") {
+      const length = template[at + 1] === "x" ? 4 : 2;
+      text += parseEscapes(template.slice(at, at + length));
+      at += length - 1;
+      continue;
+    }
+    if (letter !== "%") {
+      text += letter;
+      continue;
+    }
+    const name = template[++at] ?? "";
+    if (name === "%") {
+      text += "%";
+      continue;
+    }
+    const encoding = /^\{(\w+)\}/.exec(template.slice(at + 1))?.[1];
+    const encoded = encoding === undefined ? undefined : encodedBytes(name, encoding, nullMarker);
+    if (encoded !== undefined) at += encoding!.length + 2;
+    const printer = encoded ?? printers[name];
+    if (printer === undefined) {
+      throw new UsageError(
+        `--format: "%${name}" in "${template}" stands for nothing; ` +
+          `wanted %v, %k, %o, %p, %t, %h, %T or %%`,
+      );
+    }
+    addText(text);
+    text = "";
+    parts.push(printer);
+  }
+  addText(/[\n\0]$/.test(text) ? text : `${text}\n`);
+  return joined(parts, template, nullMarker);
+}
+
+/** The most common template, a value on each line, without a loop. */
+function joined(parts: RecordPrinter[], template: string, nullMarker: Uint8Array): RecordPrinter[] {
+  if (template !== "%v") return parts;
+  return [(output, record) => {
+    output.writeRaw(shownValue(record) ?? nullMarker);
+    output.writeUint8(10);
+  }];
+}
+
+/** `%v{hex}`, `%v{base64}` and the same of keys; undefined for everything else. */
+function encodedBytes(name: string, encoding: string, nullMarker: Uint8Array): RecordPrinter | undefined {
+  const encode = encoding === "hex" ? toHex : encoding === "base64" ? toBase64 : undefined;
+  if (encode === undefined || (name !== "v" && name !== "k")) return undefined;
+  return (output, record) => {
+    const bytes = name === "v" ? record.value : record.key;
+    output.writeRaw(bytes === null ? nullMarker : encodeUtf8(encode(bytes)));
+  };
+}
+
+const shownKey = ({ key, decodedKey }: ReadableRecord) => decodedKey?.json ?? key;
+const shownValue = ({ value, decodedValue }: ReadableRecord) => decodedValue?.json ?? value;
+
+function placeholders(nullMarker: Uint8Array): Readonly<Record<string, RecordPrinter>> {
+  const text = (of: (record: ReadableRecord, place: Place) => string | Long): RecordPrinter => {
+    return (output, record, place) => output.writeRaw(encodeUtf8(String(of(record, place))));
+  };
+  return {
+    v: (output, record) => output.writeRaw(shownValue(record) ?? nullMarker),
+    k: (output, record) => output.writeRaw(shownKey(record) ?? nullMarker),
+    o: text((record) => record.offset),
+    p: text((_, place) => place.partition),
+    t: text((_, place) => place.topic),
+    T: text((record) => record.timestamp),
+    h: (output, record) => printHeaders(output, record, nullMarker),
+  };
+}
+
+function printHeaders(output: ByteWriter, record: ReadableRecord, nullMarker: Uint8Array): void {
+  record.headers.forEach(({ key, value }, index) => {
+    if (index > 0) output.writeUint8(44);
+    output.writeRaw(encodeUtf8(`${key}=`));
+    output.writeRaw(value ?? nullMarker);
+  });
+}
+
+/**
+ * One object per line, in the format of `sluice produce --format json`: the original bytes, and beside them the
+ * values decoded by a schema.
+ */
+function printJson(output: ByteWriter, record: ReadableRecord, { topic, partition }: Place): void {
+  const { offset, timestamp, decodedKey, decodedValue } = record;
+  const headers = record.headers.map(({ key, value }) => ({ key, ...jsonBytes("value", value) }));
+  const fields = {
+    topic,
+    partition,
+    offset,
+    timestamp,
+    ...jsonBytes("key", record.key),
+    ...jsonBytes("value", record.value),
+    ...decodedFields("key", decodedKey),
+    ...decodedFields("value", decodedValue),
+    headers,
+  };
+  output.writeRaw(encodeUtf8(visible(printExact(fields)) + "\n"));
+}
+
+/** Text when the bytes are UTF-8, otherwise base64 in another field. */
+export function jsonBytes(name: string, bytes: Uint8Array | null): Record<string, string | null> {
+  if (bytes === null) return { [name]: null };
+  const text = textOf(bytes);
+  return text === null ? { [`${name}Base64`]: toBase64(bytes) } : { [name]: text };
+}

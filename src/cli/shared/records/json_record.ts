@@ -1,0 +1,148 @@
+/** Records as JSON objects, in the form that `sluice consume --format json` prints. */
+
+import type { ProducerRecord } from "../../../client/producer/options.ts";
+import { fromBase64 } from "../../../core/base64.ts";
+import { encodeUtf8 } from "../../../core/bytes.ts";
+import { isFields, longOf, parseExact, plainNumber, printExact } from "../../../core/exact_json.ts";
+import { UsageError } from "../../../core/errors.ts";
+import type { Long } from "../../../core/long.ts";
+import { parseMoment } from "../../../core/moment.ts";
+import { notJson } from "../../../core/text_file.ts";
+import { NO_TIMESTAMP } from "../../../records/batch.ts";
+import { type RecordPart, SCHEMA_HEADERS } from "../../../schemas/wire_format.ts";
+
+type Headers = NonNullable<ProducerRecord["headers"]>;
+
+/** A key or value that a schema still has to encode. */
+export class JsonPart {
+  readonly json: string;
+  /** The JSON to try when the first does not fit. */
+  readonly otherwise: string | null;
+
+  constructor(json: string, otherwise: string | null = null) {
+    this.json = json;
+    this.otherwise = otherwise;
+  }
+}
+
+/** A record whose key and value may still be JSON. */
+export type Draft =
+  & Omit<ProducerRecord, RecordPart>
+  & Readonly<Record<RecordPart, Uint8Array | JsonPart | null>>;
+
+/** Whether keys and values are written with a schema. */
+export type WithSchemas = Readonly<Record<RecordPart, boolean>>;
+
+export const NO_SCHEMAS: WithSchemas = { key: false, value: false };
+
+/** Fields of a printed record beyond its data. Some are only used with a schema. */
+const ignored: ReadonlySet<string> = new Set(
+  ["topic", "offset", "decodedKey", "decodedValue", "keySchema", "valueSchema", "keyProblem", "valueProblem"],
+);
+const known: ReadonlySet<string> = new Set([
+  ...["key", "keyBase64", "value", "valueBase64", "headers", "partition", "timestamp"],
+  ...ignored,
+]);
+
+/** Parses a record from JSON. Throws {@link UsageError} with the reason. */
+export function jsonRecord(
+  text: string,
+  schemas = NO_SCHEMAS,
+): Draft & { readonly headers: Headers } {
+  // Pretty-printed JSON, or a list of records over many lines.
+  if (/^\s*[[{]\s*$/.test(text)) {
+    throw new UsageError(
+      `it is not JSON: "${text.trim()}" goes on; wanted one JSON object on each line, as jq -c writes it`,
+    );
+  }
+  let parsed: unknown;
+  try {
+    parsed = parseExact(text);
+  } catch (error) {
+    throw new UsageError(notJson(text, error));
+  }
+  if (!isFields(parsed)) throw new UsageError(`wanted an object such as {"key":"a","value":"b"}`);
+  const fields = parsed;
+  for (const name of Object.keys(fields)) {
+    if (!known.has(name)) throw new UsageError(`"${name}" is not a field of a record; wanted ${wanted()}`);
+  }
+  if (!("value" in fields) && !("valueBase64" in fields)) {
+    throw new UsageError(`wanted a "value"; null is a tombstone`);
+  }
+  const partition = wholeNumber(fields, "partition");
+  const timestamp = timestampOf(fields["timestamp"]);
+  return {
+    key: schemas.key ? jsonPartOf(fields, "key") : bytesOf(fields, "key"),
+    value: schemas.value ? jsonPartOf(fields, "value") : bytesOf(fields, "value"),
+    headers: headersOf(fields["headers"]).filter(({ key }) => !isOutdated(key, schemas)),
+    ...(partition === undefined ? {} : { partition }),
+    ...(timestamp === undefined ? {} : { timestamp }),
+  };
+}
+
+function wanted(): string {
+  return [...known].filter((name) => !ignored.has(name)).join(", ");
+}
+
+/** Whether a header names the schema that a key or value had before. */
+function isOutdated(header: string, schemas: WithSchemas): boolean {
+  return (schemas.key && header === SCHEMA_HEADERS.key) || (schemas.value && header === SCHEMA_HEADERS.value);
+}
+
+function jsonPartOf(fields: Readonly<Record<string, unknown>>, name: RecordPart): JsonPart | null {
+  const decoded = fields[name === "key" ? "decodedKey" : "decodedValue"];
+  if (decoded !== undefined) return new JsonPart(printExact(decoded));
+  if (fields[`${name}Base64`] !== undefined) {
+    throw new UsageError(`"${name}Base64": wanted "${name}" as JSON for its schema`);
+  }
+  const value = fields[name] ?? null;
+  if (value === null) return null;
+  // Without a schema, JSON values become their text, as consume prints them.
+  return new JsonPart(printExact(value), typeof value === "string" && /^\s*[[{]/.test(value) ? value : null);
+}
+
+/** Text as UTF-8; anything else that JSON has, as JSON. */
+function bytesOf(fields: Readonly<Record<string, unknown>>, name: "key" | "value"): Uint8Array | null {
+  const base64 = fields[`${name}Base64`];
+  if (base64 !== undefined) return base64Bytes(`${name}Base64`, base64);
+  const value = fields[name];
+  if (value === undefined || value === null) return null;
+  return encodeUtf8(typeof value === "string" ? value : printExact(value));
+}
+
+function base64Bytes(name: string, text: unknown): Uint8Array {
+  const bytes = typeof text === "string" ? fromBase64(text) : null;
+  if (bytes === null) throw new UsageError(`"${name}": wanted base64 text`);
+  return bytes;
+}
+
+function wholeNumber(fields: Readonly<Record<string, unknown>>, name: string): number | undefined {
+  const value = plainNumber(fields[name]);
+  if (value === undefined || value === null) return undefined;
+  if (typeof value === "number" && Number.isSafeInteger(value) && value >= 0) return value;
+  throw new UsageError(`"${name}": wanted a whole number from 0`);
+}
+
+function timestampOf(value: unknown): Long | undefined {
+  if (value === undefined || value === null) return undefined;
+  const ms = typeof value === "string" ? parseMoment(value) : longOf(value);
+  if (ms !== null && ms >= NO_TIMESTAMP) return ms;
+  throw new UsageError(`"timestamp": wanted milliseconds since 1970 or a time such as 2026-01-31T12:00:00Z`);
+}
+
+/** Either an object, or a list of objects with key and value: a key may be there twice. */
+function headersOf(value: unknown): Headers {
+  if (value === undefined || value === null) return [];
+  if (Array.isArray(value)) return value.map(headerOf);
+  if (isFields(value)) {
+    return Object.entries(value).map(([key, text]) => headerOf({ key, value: text }));
+  }
+  throw new UsageError(`"headers": wanted an object, or a list of objects with key and value`);
+}
+
+function headerOf(value: unknown): Headers[number] {
+  const fields = isFields(value) ? value : {};
+  const key = fields["key"];
+  if (typeof key !== "string") throw new UsageError(`"headers": wanted a key that is text`);
+  return { key, value: bytesOf(fields, "value") };
+}

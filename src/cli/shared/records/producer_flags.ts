@@ -1,0 +1,35 @@
+/** The flags of commands that send records. */
+
+import { UsageError } from "../../../core/errors.ts";
+import type { ValuesOf } from "../../command.ts";
+import { choice, message, option, valueOf, withDefault } from "../../options.ts";
+
+export const producerFlags = {
+  acks: withDefault(
+    option("--acks", choice(["all", "-1", "1", "0"], { metavar: "ACKS" }), {
+      description:
+        message`How many replicas must have a record before it counts as stored: all, the leader (1) or none (0). With all, nothing is stored twice.`,
+    }),
+    "all" as const,
+  ),
+  compression: withDefault(
+    option("-z", "--compression", choice(["none", "gzip", "snappy", "lz4", "zstd"], { metavar: "CODEC" }), {
+      description: message`Compress batches.`,
+    }),
+    "none" as const,
+  ),
+};
+
+/** The options of a producer that these flags stand for. */
+export function producerOptions({ acks, compression }: ValuesOf<typeof producerFlags>) {
+  return { acks: acks === "0" ? 0 : acks === "1" ? 1 : -1, compression } as const;
+}
+
+/** `1000` or `1000/s`. */
+function parseRate(text: string): number {
+  const rate = Number(/^(\d+(?:\.\d+)?)(?:\/s)?$/.exec(text)?.[1] ?? 0);
+  if (rate > 0) return rate;
+  throw new UsageError(`"${text}" is not a rate; wanted records a second, such as 1000 or 0.5`);
+}
+
+export const recordRate = valueOf("N/s", parseRate);

@@ -1,0 +1,45 @@
+/** The schemas of a Sluice cluster, asked for one by one over Kafka's protocol. */
+
+import type { Cluster } from "../../../client/cluster.ts";
+import { decodeUtf8, encodeUtf8 } from "../../../core/utf8.ts";
+import { VERSION } from "../../../core/version.ts";
+import { apiVersions } from "../../../protocol/messages/18_api_versions.ts";
+import { findSchema } from "../../../protocol/own/find_schema.ts";
+import type { Fence } from "../../../registry/fence/fence.ts";
+import { FencedSchema } from "../../../registry/fence/fenced_schema.ts";
+import type { FoundSchema } from "../../../registry/found_schemas.ts";
+import type { SchemaType } from "../../../schemas/schema.ts";
+import { RegistryRefusal } from "./registry_client.ts";
+import type { SchemaFinder } from "./sources.ts";
+
+/** Null when the brokers are Kafka's, or too old. */
+export async function clusterSchemas(cluster: Cluster, fence: Fence): Promise<SchemaFinder | null> {
+  const software = { clientSoftwareName: "sluice", clientSoftwareVersion: VERSION };
+  const { apiKeys } = await cluster.sendToAny(apiVersions, software);
+  if (!apiKeys.some(({ apiKey }) => apiKey === findSchema.key)) return null;
+  const ask = async (
+    question: { subject: string; id?: number; guid?: string; schemaType?: string },
+    text = "",
+  ): Promise<FoundSchema | null> => {
+    const answer = await cluster.sendToAny(findSchema, { ...question, schema: encodeUtf8(text) });
+    const code = answer.errorCode === 0 ? answer.registryCode : 50001;
+    if (Math.floor(code / 100) === 404) return null;
+    if (code !== 0) {
+      throw new RegistryRefusal(
+        answer.errorMessage ?? `the broker failed with error ${answer.errorCode}`,
+        code,
+      );
+    }
+    const textOf = (bytes: Uint8Array) => decodeUtf8(bytes, 0, bytes.length);
+    const references = answer.references.map(({ name, schema }) => [name, textOf(schema)] as const);
+    const source = { type: answer.schemaType as SchemaType, text: textOf(answer.schema), references };
+    return { id: answer.id, schema: new FencedSchema(source, fence), subjects: () => answer.subjects };
+  };
+  return {
+    find: (name, { topic, part }) =>
+      ask({ subject: `${topic}-${part}`, ...typeof name === "string" ? { guid: name } : { id: name | 0 } }),
+    newest: (subject) => ask({ subject }),
+    register: async (subject, { schemaType, schema }) => (await ask({ subject, schemaType }, schema))!.id,
+    close: () => cluster.close(),
+  };
+}

@@ -1,0 +1,21 @@
+/** The fence of a command. Its limits have the names that they have in the environment of a broker. */
+
+import { schemaRegistryConfigs } from "../../../config/table/schema_registry.ts";
+import { parseHumanValue } from "../../../config/human_values.ts";
+import { UsageError } from "../../../core/errors.ts";
+import { Fence } from "../../../registry/fence/fence.ts";
+import type { CliContext } from "../../context.ts";
+
+/** Its helper starts with the first job; the caller must close it. */
+export function openFence({ platform, process }: CliContext): Fence {
+  const limit = (name: "schema.job.max.ms" | "schema.job.max.memory.bytes") => {
+    const variable = `SLUICE_${name.replaceAll(".", "_").toUpperCase()}`;
+    const [definition, text] = [schemaRegistryConfigs[name], process.env(variable)];
+    if (!text) return definition.fallback;
+    const parsed = parseHumanValue(name, definition, text);
+    if (!parsed.ok) throw new UsageError(`${variable}: ${parsed.problem}`);
+    return parsed.value as number;
+  };
+  const limits = { maxMs: limit("schema.job.max.ms"), maxMemoryBytes: limit("schema.job.max.memory.bytes") };
+  return new Fence({ platform, limits });
+}

@@ -1,0 +1,23 @@
+/** Schemas in local files. */
+
+import type { Fence } from "../../../registry/fence/fence.ts";
+import { FencedSchema } from "../../../registry/fence/fenced_schema.ts";
+import type { CliContext } from "../../context.ts";
+import { CommandError } from "../../exit.ts";
+import { bodyOf, type SchemaBody } from "./schemas.ts";
+
+/** Throws `CommandError` for one that cannot be parsed. */
+export async function schemaOfFile(
+  file: string,
+  fence: Fence,
+  context: CliContext,
+): Promise<{ readonly body: SchemaBody; readonly schema: FencedSchema }> {
+  const body = await bodyOf({ file, type: undefined, references: [] }, context);
+  const schema = new FencedSchema({ type: body.schemaType, text: body.schema, references: [] }, fence);
+  const reason = await schema.whyUnusable();
+  if (reason === null) return { body, schema };
+  throw new CommandError([
+    `the schema of ${file} cannot be used: ${reason}`,
+    `One that refers to others is registered with "sluice schema register" and named by its subject.`,
+  ]);
+}

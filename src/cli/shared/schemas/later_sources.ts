@@ -1,0 +1,37 @@
+/** The schemas of records for commands that may never need one. */
+
+import type { Cluster } from "../../../client/cluster.ts";
+import type { Fence } from "../../../registry/fence/fence.ts";
+import type { CliContext } from "../../context.ts";
+import { openFence } from "./fence.ts";
+import type { RegistryOptions } from "./registry.ts";
+import type { SchemaFinder } from "./sources.ts";
+
+/** Opened with the first question, and again with the next one when that failed. */
+export function openSchemasLater(
+  cluster: Cluster,
+  options: RegistryOptions,
+  context: CliContext,
+): SchemaFinder & { readonly fence: Fence } {
+  const fence = openFence(context);
+  let source: Promise<SchemaFinder> | null = null;
+  const open = async () => {
+    try {
+      return await (await import("./sources.ts")).openSchemas({ cluster, fence }, options, context);
+    } catch (error) {
+      source = null;
+      throw error;
+    }
+  };
+  const opened = () => source ??= open();
+  return {
+    fence,
+    find: async (name, column) => await (await opened()).find(name, column),
+    newest: async (subject) => await (await opened()).newest(subject),
+    register: async (subject, body) => await (await opened()).register(subject, body),
+    close() {
+      fence.close();
+      source?.then((one) => one.close(), () => {});
+    },
+  };
+}

@@ -1,0 +1,113 @@
+/** Shared by the schema commands: the address of the registry, and the login. */
+
+import { describeConfigs, ResourceType } from "../../../client/admin/configs.ts";
+import type { Cluster } from "../../../client/cluster.ts";
+import { BrokerError } from "../../../client/errors.ts";
+import { ClientConfig, type ClientConfigName } from "../../../config/client_config.ts";
+import { UsageError } from "../../../core/errors.ts";
+import { formatAddress, isLoopback, isWildcard, parseAddress } from "../../../platform/address.ts";
+import type { Address } from "../../../platform/network.ts";
+import { ErrorCode } from "../../../protocol/error_codes.ts";
+import { passwordOf } from "../../../security/sasl/login_choice.ts";
+import { tlsStores } from "../../../security/ssl_configs.ts";
+import { clientSettings } from "../../access.ts";
+import { connectionFlags, type ConnectionOptions, withClientConfig, withCluster } from "../../connect.ts";
+import type { CliContext } from "../../context.ts";
+import { CommandError } from "../../exit.ts";
+import { jaasWithPassword } from "../../login.ts";
+import { message, option, optional, valueOf } from "../../options.ts";
+import { RegistryClient } from "./registry_client.ts";
+import { parseUrl } from "./registry_url.ts";
+
+export const registryFlags = {
+  registry: optional(option("--registry", valueOf("URL", parseUrl), {
+    description:
+      message`The schema registry. Otherwise that of SLUICE_REGISTRY, or the one that the nodes of the cluster have.`,
+  })),
+  ...connectionFlags,
+};
+
+export interface RegistryOptions extends ConnectionOptions {
+  readonly registry: string | undefined;
+}
+
+/** Sends a request to the registry in the options. */
+export async function openRegistry(given: RegistryOptions, context: CliContext): Promise<RegistryClient> {
+  const { config, options, named } = await settingsOf(given, context);
+  const login = ownLogin(config) ?? passwordOf(await jaasWithPassword(config, options, context));
+  const credentials = await tlsStores({
+    get: (name) => config.get(name as ClientConfigName) as never,
+    readFile: (path) => context.platform.disk.readFile(path),
+  });
+  const access = {
+    url: named ?? await registryOfCluster(given, context),
+    login,
+    credentials: credentials.trusted === null && credentials.chain === null ? null : credentials,
+  };
+  return new RegistryClient(access, context.platform);
+}
+
+/** Whether a registry is named, and not the one of the cluster is meant. */
+export async function hasNamedRegistry(given: RegistryOptions, context: CliContext): Promise<boolean> {
+  return (await settingsOf(given, context)).named !== null;
+}
+
+/** The client configs, and the address that was given for the registry. */
+async function settingsOf(given: RegistryOptions, context: CliContext) {
+  const { options } = await withClientConfig(given, context);
+  const config = new ClientConfig(clientSettings(options, context));
+  const url = given.registry || context.process.env("SLUICE_REGISTRY") ||
+    config.get("schema.registry.url")?.[0];
+  return { config, options, named: url === undefined ? null : parseUrl(url) };
+}
+
+/** The login that only the registry has; null where it is that of the brokers. */
+function ownLogin(config: ClientConfig): { readonly user: string; readonly password: string } | null {
+  const text = config.get("basic.auth.user.info");
+  if (text === null || config.get("basic.auth.credentials.source") === "SASL_INHERIT") return null;
+  const at = text.indexOf(":");
+  if (at < 1) throw new UsageError("basic.auth.user.info: wanted NAME:PASSWORD");
+  return { user: text.slice(0, at), password: text.slice(at + 1) };
+}
+
+/** Each node of ours has the registry at its HTTP port. */
+async function registryOfCluster(options: ConnectionOptions, context: CliContext): Promise<string> {
+  let reason = [
+    "no node of the cluster serves HTTP to other machines, and its schema registry is there",
+    `Nodes do with "sluice broker --http HOST:PORT". On a node's own machine, use --registry http://127.0.0.1:8080.`,
+  ];
+  try {
+    const url = await withCluster(options, context, async (cluster) => {
+      await cluster.refresh([]);
+      for (const [id, broker] of cluster.brokers) {
+        const found = await httpOf(cluster, id, broker);
+        if (found !== null) return found;
+      }
+      return null;
+    });
+    if (url !== null) return url;
+  } catch (error) {
+    const isRefused = error instanceof BrokerError && error.code === ErrorCode.CLUSTER_AUTHORIZATION_FAILED;
+    if (!isRefused) throw error;
+    reason = ["this user may not see where the schema registry of the cluster is"];
+  }
+  throw new CommandError([...reason, `"--registry URL" or SLUICE_REGISTRY names one.`]);
+}
+
+async function httpOf(cluster: Cluster, id: number, broker: Address): Promise<string | null> {
+  const entries = await describeConfigs(cluster, { type: ResourceType.BROKER, name: String(id) });
+  const value = (name: string) => entries.find((one) => one.name === name)?.value ?? "";
+  const place = httpPlace(value("http.listen"), broker);
+  return place === null
+    ? null
+    : `${value("http.tls") === "true" ? "https" : "http"}://${formatAddress(place)}`;
+}
+
+/** Where others reach what listens at `listen`; null when they do not. */
+export function httpPlace(listen: string, broker: Address): Address | null {
+  if (!/:[1-9]\d*$/.test(listen)) return null;
+  const { host, port } = parseAddress(listen);
+  if (isWildcard(host)) return { host: broker.host, port };
+  // A registry that only listens on its own machine is reachable when the broker is on this machine.
+  return isLoopback(host) && !isLoopback(broker.host) ? null : { host, port };
+}

@@ -1,0 +1,105 @@
+/** A client for schema registries over HTTP: Sluice's, or any other with Confluent's routes. */
+
+import { toBase64 } from "../../../core/base64.ts";
+import { DecodeError, messageOf } from "../../../core/errors.ts";
+import { isFields, parseExact, printExact } from "../../../core/exact_json.ts";
+import { encodeUtf8 } from "../../../core/utf8.ts";
+import type { HttpCredentials } from "../../../platform/http.ts";
+import { bodyOf } from "../../../platform/http_body.ts";
+import type { Platform } from "../../../platform/platform.ts";
+import { ExitCode } from "../../context.ts";
+import { CommandError } from "../../exit.ts";
+
+const ANSWER_MS = 30_000;
+/** The largest response that is accepted: all schemas of a registry may be in one. */
+const MAX_ANSWER_BYTES = 256 * 1024 * 1024;
+const JSON_TYPE = "application/vnd.schemaregistry.v1+json";
+
+/** A refusal by the registry; the code is one of Confluent's, such as 40401 for a missing subject. */
+export class RegistryRefusal extends CommandError {
+  readonly code: number;
+
+  constructor(message: string, code: number) {
+    super(message);
+    this.code = code;
+  }
+}
+
+/** A schema in a registry's response. */
+export interface SchemaEntry {
+  readonly subject: string;
+  readonly version: number;
+  readonly id: number;
+  /** Left out for Avro. */
+  readonly schemaType?: string;
+  readonly schema: string;
+  readonly references?: readonly { readonly subject: string; readonly version: number }[];
+}
+
+export interface RegistryAccess {
+  /** Where its routes begin, without a slash at the end. */
+  readonly url: string;
+  readonly login: { readonly user: string; readonly password: string } | null;
+  readonly credentials: HttpCredentials | null;
+}
+
+export class RegistryClient {
+  readonly #access: RegistryAccess;
+  readonly #platform: Platform;
+
+  constructor(access: RegistryAccess, platform: Platform) {
+    this.#access = access;
+    this.#platform = platform;
+  }
+
+  /** The JSON of the response. Throws {@link RegistryRefusal}, and `CommandError` without a response. */
+  async ask(method: string, path: string, body?: unknown): Promise<unknown> {
+    const { url, login, credentials } = this.#access;
+    const headers = new Headers({ accept: JSON_TYPE });
+    if (body !== undefined) headers.set("content-type", JSON_TYPE);
+    if (login !== null) {
+      headers.set("authorization", `Basic ${toBase64(encodeUtf8(`${login.user}:${login.password}`))}`);
+    }
+    const content = body === undefined ? {} : { body: printExact(body) };
+    const { status, text } = await this.#send(url + path, { method, headers, ...content }, credentials);
+    const answer = jsonOf(text);
+    if (status < 300 && answer !== undefined) return answer;
+    const { message, error_code: code } = isFields(answer) ? answer : {};
+    if (typeof message === "string") throw new RegistryRefusal(message, Number(code ?? status));
+    const hint = status === 401 ? `; "--user NAME" says who you are` : "";
+    throw new RegistryRefusal(
+      `${url} answers with status ${status}, and not as a schema registry${hint}`,
+      status,
+    );
+  }
+
+  async #send(url: string, init: RequestInit, credentials: HttpCredentials | null) {
+    const { http, timers } = this.#platform;
+    if (http === undefined) throw new CommandError("there is no HTTP on this platform");
+    const abort = new AbortController();
+    const timer = timers.after(ANSWER_MS, () => abort.abort(new Error(`no answer within ${ANSWER_MS} ms`)));
+    try {
+      const request = new Request(url, { ...init, signal: abort.signal, redirect: "error" });
+      const response = await http.fetch(request, credentials);
+      const body = await bodyOf(response, MAX_ANSWER_BYTES);
+      return { status: response.status, text: new TextDecoder().decode(body) };
+    } catch (error) {
+      if (error instanceof DecodeError) throw new CommandError(`${this.#access.url}: ${error.message}`);
+      throw new CommandError(
+        `no schema registry can be reached at ${this.#access.url} (${messageOf(error)})`,
+        ExitCode.UNREACHABLE,
+      );
+    } finally {
+      timer.cancel();
+    }
+  }
+}
+
+/** Undefined when it is not JSON. */
+function jsonOf(text: string): unknown {
+  try {
+    return parseExact(text);
+  } catch {
+    return undefined;
+  }
+}

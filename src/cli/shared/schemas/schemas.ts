@@ -1,0 +1,121 @@
+/** Schemas of a registry, as the schema commands name and read them. */
+
+import { ByteWriter } from "../../../core/bytes.ts";
+import { messageOf, UsageError } from "../../../core/errors.ts";
+import { savedText } from "../../../core/text_file.ts";
+import { SCHEMA_TYPES, type SchemaType } from "../../../schemas/schema.ts";
+import type { ValuesOf } from "../../command.ts";
+import type { CliContext } from "../../context.ts";
+import {
+  argument,
+  choice,
+  integer,
+  message,
+  multiple,
+  option,
+  optional,
+  string,
+  valueOf,
+} from "../../options.ts";
+import type { RegistryClient, SchemaEntry } from "./registry_client.ts";
+
+/** Longer input is no schema. */
+const MAX_BYTES = 16 * 1024 * 1024;
+const CHUNK_BYTES = 65_536;
+
+interface Reference {
+  readonly name: string;
+  readonly subject: string;
+  readonly version: number;
+}
+
+function parseReference(text: string): Reference {
+  const [, name, subject, version] = /^([^=]+)=(.+):(\d{1,9})$/.exec(text) ?? [];
+  if (name === undefined || subject === undefined) {
+    throw new UsageError(`"${text}" is not a reference; wanted NAME=SUBJECT:VERSION`);
+  }
+  return { name, subject, version: Number(version) };
+}
+
+export const subject = argument(string({ metavar: "SUBJECT" }));
+export const version = optional(option("--version", integer({ min: 1, metavar: "NUMBER" }), {
+  description: message`One version; the newest unless set.`,
+}));
+
+/** The path of a subject's versions. */
+export function versionsPath(name: string): string {
+  return `/subjects/${encodeURIComponent(name)}/versions`;
+}
+
+/** The schemas of subjects that start with `prefix`, by subject and version. */
+export async function schemasOf(
+  registry: RegistryClient,
+  prefix: string,
+  { newestOnly }: { readonly newestOnly: boolean },
+): Promise<SchemaEntry[]> {
+  // Without a prefix a registry would only return those of the default context.
+  const query = new URLSearchParams({ subjectPrefix: prefix || ":*:", latestOnly: String(newestOnly) });
+  const found = await registry.ask("GET", `/schemas?${query}`) as SchemaEntry[];
+  return found.sort((a, b) =>
+    a.subject === b.subject ? a.version - b.version : a.subject < b.subject ? -1 : 1
+  );
+}
+
+/** The flags of commands that send a schema. */
+export const schemaFlags = {
+  subject,
+  file: argument(string({ metavar: "FILE" })),
+  type: optional(option("--type", choice(SCHEMA_TYPES, { metavar: "TYPE", caseInsensitive: true }), {
+    description:
+      message`The type of the schema. Otherwise the file's name says it: .proto, .json, or Avro for all others.`,
+  })),
+  references: multiple(option("--reference", valueOf("NAME=SUBJECT:N", parseReference), {
+    description:
+      message`A schema that this one refers to: the name that it uses for it, and its subject and version. May be repeated.`,
+  })),
+};
+
+/** The request body for a schema. */
+export interface SchemaBody {
+  readonly schema: string;
+  readonly schemaType: SchemaType;
+  readonly references: readonly Reference[];
+}
+
+export async function bodyOf(
+  options: Omit<ValuesOf<typeof schemaFlags>, "subject">,
+  context: CliContext,
+): Promise<SchemaBody> {
+  const { file, type, references } = options;
+  const saved = savedText(file, file === "-" ? await inputOf(context) : fileOf(file, context));
+  // Only a line feed ends a comment, and some files have none.
+  const schema = saved.replace(/\r\n?/g, "\n");
+  if (schema.trim() === "") {
+    throw new UsageError(`there is no schema in ${file === "-" ? "the input" : file}`);
+  }
+  return { schema, schemaType: type ?? typeOf(file), references };
+}
+
+function typeOf(file: string): SchemaType {
+  const name = file.toLowerCase();
+  return name.endsWith(".proto") ? "PROTOBUF" : name.endsWith(".json") ? "JSON" : "AVRO";
+}
+
+function fileOf(path: string, { platform }: CliContext): Uint8Array {
+  try {
+    return platform.disk.readFile(path);
+  } catch (error) {
+    throw new UsageError(`the schema cannot be read from ${path}: ${messageOf(error)}`);
+  }
+}
+
+/** All of standard input. */
+async function inputOf({ process }: CliContext): Promise<Uint8Array> {
+  const writer = new ByteWriter(CHUNK_BYTES);
+  const chunk = new Uint8Array(CHUNK_BYTES);
+  for (let count = await process.stdin.read(chunk); count > 0; count = await process.stdin.read(chunk)) {
+    writer.writeRaw(chunk.subarray(0, count));
+    if (writer.length > MAX_BYTES) throw new UsageError(`a schema has at most ${MAX_BYTES} bytes; more came`);
+  }
+  return writer.toBytes();
+}

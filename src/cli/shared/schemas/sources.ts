@@ -1,0 +1,164 @@
+/** Where commands find the schemas of records: at the brokers, in the topic `_schemas`, or in a registry that is named. */
+
+import { Cluster } from "../../../client/cluster.ts";
+import { BrokerError } from "../../../client/errors.ts";
+import { lazily } from "../../../core/lazily.ts";
+import type { Platform } from "../../../platform/platform.ts";
+import { ErrorCode } from "../../../protocol/error_codes.ts";
+import type { Fence } from "../../../registry/fence/fence.ts";
+import type { Column, FoundSchema } from "../../../registry/found_schemas.ts";
+import { ParsedSchemas } from "../../../registry/parsed.ts";
+import type { SchemaReference, StoredSchema } from "../../../registry/records.ts";
+import { RegistryState } from "../../../registry/state.ts";
+import { schemaNamed, versionsLike } from "../../../registry/schema_named.ts";
+import { SchemasTopic } from "../../../registry/topic.ts";
+import type { SchemaType } from "../../../schemas/schema.ts";
+import type { SchemaName } from "../../../schemas/wire_format.ts";
+import type { CliContext } from "../../context.ts";
+import { clusterSchemas } from "./cluster_source.ts";
+import { hasNamedRegistry, openRegistry, type RegistryOptions } from "./registry.ts";
+import { type RegistryClient, RegistryRefusal, type SchemaEntry } from "./registry_client.ts";
+import { type SchemaBody, versionsPath } from "./schemas.ts";
+
+export interface SchemaFinder {
+  /** The schema that a record refers to; null when it is unknown. Rejects when it cannot be read. */
+  find(name: SchemaName, column: Column): Promise<FoundSchema | null>;
+  /** The newest version of a subject; null where there is none. */
+  newest(subject: string): Promise<FoundSchema | null>;
+  /** The id of a schema, which becomes a version of the subject unless it is one. */
+  register(subject: string, body: SchemaBody): Promise<number>;
+  close(): void;
+}
+
+/** The schemas of the given registry; by default, those of the cluster. */
+export async function openSchemas(
+  { cluster, fence }: { readonly cluster: Cluster; readonly fence: Fence },
+  options: RegistryOptions,
+  context: CliContext,
+): Promise<SchemaFinder> {
+  const schemas = new ParsedSchemas(fence, context.platform.clock);
+  const overHttp = lazily(async () => registrySchemas(await openRegistry(options, context), schemas));
+  if (await hasNamedRegistry(options, context)) return await overHttp();
+  // The connections of a consumer are busy with long polls.
+  const own = new Cluster(cluster.options);
+  try {
+    return await clusterSchemas(own, fence) ??
+      topicSchemas(own, { schemas, overHttp, platform: context.platform });
+  } catch (error) {
+    own.close();
+    throw error;
+  }
+}
+
+/** Reads all of `_schemas`. A user who may not do that, or who registers a schema, needs the cluster's registry. */
+function topicSchemas(
+  cluster: Cluster,
+  { schemas, overHttp, platform }: {
+    readonly schemas: ParsedSchemas;
+    readonly overHttp: () => Promise<SchemaFinder>;
+    readonly platform: Platform;
+  },
+): SchemaFinder {
+  const topic = new SchemasTopic({
+    loop: platform,
+    reading: () => cluster,
+    writing: () => cluster,
+    replicationFactor: () => 1,
+  });
+  let isRefused = false;
+  const mayRead = async () => {
+    try {
+      if (!isRefused) await topic.read();
+    } catch (error) {
+      isRefused = error instanceof BrokerError && error.code === ErrorCode.TOPIC_AUTHORIZATION_FAILED;
+      if (!isRefused) throw error;
+    }
+    return !isRefused;
+  };
+  const found = (stored: StoredSchema | undefined): FoundSchema | null => {
+    if (stored === undefined) return null;
+    const subjects = () => versionsLike(stored, topic.state).map(({ subject }) => subject);
+    return { id: stored.id, schema: schemas.stored(stored, topic.state), subjects };
+  };
+  return {
+    async find(name, column) {
+      const known = () => found(schemaNamed(name, column.topic, topic.state));
+      return known() ?? (await mayRead() ? known() : await (await overHttp()).find(name, column));
+    },
+    newest: async (subject) =>
+      await mayRead()
+        ? found(topic.state.version(subject, "latest"))
+        : await (await overHttp()).newest(subject),
+    register: async (subject, body) => await (await overHttp()).register(subject, body),
+    close: () => cluster.close(),
+  };
+}
+
+/** Reads schemas from a registry over HTTP. */
+function registrySchemas(registry: RegistryClient, schemas: ParsedSchemas): SchemaFinder {
+  const get = <T>(path: string) =>
+    (registry.ask("GET", path) as Promise<T>).catch((error) => {
+      if (error instanceof RegistryRefusal && String(error.code).startsWith("404")) return null;
+      throw error;
+    });
+  const found = async (entry: SchemaEntry, id: number, subjects: readonly string[]): Promise<FoundSchema> => {
+    const state = new RegistryState();
+    const text = textOf(entry);
+    await addReferences(registry, text.references, state);
+    return { id, schema: schemas.of({ subject: "", ...text }, state, "with"), subjects: () => subjects };
+  };
+  return {
+    async find(name, { topic, part }) {
+      const usual = `${topic}-${part}`;
+      const path = `/schemas/${typeof name === "string" ? "guids" : "ids"}/${name}`;
+      // The subject tells the context of an id.
+      const query = `subject=${encodeURIComponent(usual)}`;
+      const entry = await get<SchemaEntry>(`${path}?${query}`) ?? await get<SchemaEntry>(path);
+      if (entry === null) return null;
+      // No other bytes are a GUID by accident.
+      if (typeof name === "string") return await found(entry, entry.id ?? -1, [usual]);
+      const subjects = await get<string[]>(`${path}/subjects?deleted=true&${query}`);
+      return await found(entry, name, Array.isArray(subjects) ? subjects : []);
+    },
+    async newest(subject) {
+      const entry = await get<SchemaEntry>(`${versionsPath(subject)}/latest`);
+      return entry && await found(entry, entry.id, [subject]);
+    },
+    register: async (subject, body) =>
+      (await registry.ask("POST", versionsPath(subject), body) as SchemaEntry).id,
+    close: () => {},
+  };
+}
+
+function textOf({ schema, schemaType = "AVRO", references = [] }: SchemaEntry) {
+  return {
+    schema,
+    schemaType: schemaType as SchemaType,
+    references: references as readonly SchemaReference[],
+  };
+}
+
+/** Adds all schemas that are referred to, directly or not. */
+async function addReferences(
+  registry: RegistryClient,
+  references: readonly SchemaReference[],
+  state: RegistryState,
+): Promise<void> {
+  for (const { subject, version } of references) {
+    if (state.version(subject, version) !== undefined) continue;
+    const path = `/subjects/${encodeURIComponent(subject)}/versions/${version}?deleted=true`;
+    const found = await registry.ask("GET", path) as SchemaEntry;
+    const schema = textOf(found);
+    const value = {
+      subject,
+      version,
+      id: found.id,
+      ...schema,
+      metadata: null,
+      ruleSet: null,
+      deleted: false,
+    };
+    state.apply({ type: "SCHEMA", subject, version, value });
+    await addReferences(registry, schema.references, state);
+  }
+}
