@@ -7,62 +7,79 @@
  *   deno run -A scripts/build_dashboard.ts --out DIR  writes the bundle as files, to look at
  */
 
-import { createHash } from "node:crypto";
-import { BUN_VERSION, bunCommand } from "./runtimes.ts";
+import { bunCommand } from "./runtimes.ts";
 import { root, runProgram } from "./checks/check.ts";
 import { writeOrCheck } from "./generated_files.ts";
 
 const client = `${root}src/http/dashboard/client`;
 const target = "src/http/dashboard/bundle.ts";
 
-/** What a file of the bundle is called with its contents' hash, so that browsers may keep it for ever. */
-function hashedName(name: string, text: string): string {
-  const hash = createHash("sha256").update(text).digest("hex").slice(0, 10);
-  return name.replace(/(?=\.[a-z]+$)/, `.${hash}`);
-}
+const LIBRARIES = ["preact", "@preact/signals", "uplot"];
 
-async function bundled(entry: string, into: string): Promise<string> {
-  const [command, ...first] = bunCommand();
-  const { success, output } = await runProgram(command, [
-    ...first,
-    ...["build", `${client}/${entry}`, "--production", "--target=browser", "--outdir", into],
-    ...["--jsx-runtime", "automatic", "--jsx-import-source", "preact"],
-  ]);
-  if (!success) throw new Error(output);
-  return Deno.readTextFileSync(`${into}/${entry.replace(/\.tsx?$/, ".js")}`);
-}
-
-/** The files of the bundle by their names on the server. */
-async function build(): Promise<Map<string, string>> {
+async function bundled(entry: string, options: readonly string[] = []): Promise<string> {
   const into = Deno.makeTempDirSync({ prefix: "sluice-dashboard-" });
   try {
-    const parts = new Map([
-      ["app.js", await bundled("app.tsx", into)],
-      ["app.css", await bundled("app.css", into)],
-      ["icon.svg", Deno.readTextFileSync(`${client}/icon.svg`).trim()],
+    const [command, ...first] = bunCommand();
+    const { success, output } = await runProgram(command, [
+      ...first,
+      ...["build", `${client}/${entry}`, "--target=browser", "--outdir", into, ...options],
+      ...[
+        "--jsx-runtime",
+        "automatic",
+        "--jsx-import-source",
+        "preact",
+        "--define",
+        'process.env.NODE_ENV="production"',
+      ],
     ]);
-    let page = Deno.readTextFileSync(`${client}/index.html`);
-    const files = new Map<string, string>();
-    for (const [name, text] of parts) {
-      const hashed = hashedName(name, text);
-      page = page.replaceAll(`assets/${name}`, `assets/${hashed}`);
-      files.set(hashed, text);
-    }
-    return files.set("index.html", page);
+    if (!success) throw new Error(output);
+    // Comments name the source files by paths that differ between machines.
+    return Deno.readTextFileSync(`${into}/${entry.replace(/\.tsx?$/, ".js")}`)
+      .replaceAll(/^(\/\/ \S+\.\w+|\/\* \S+\.css \*\/)\n/gm, "");
   } finally {
     Deno.removeSync(into, { recursive: true });
   }
 }
 
+/**
+ * Imports the libraries from their bundle. Bun numbers the names of each file's imports (`jsx17`), so a new file would
+ * change most lines; the frequent ones, which no local name hides, lose their numbers.
+ */
+function withLibraries(app: string): string {
+  const imports = new Set<string>();
+  const code = app.replaceAll(/\b(jsxs?|Fragment|use[A-Z][a-zA-Z]+)\d+\b/g, "$1")
+    .replaceAll(/^import (?:\{ (.*) \}|(\w+)) from "[^"]+";\n/gm, (_, names?: string, whole?: string) => {
+      for (const name of names?.split(", ") ?? [`default as ${whole}`]) {
+        imports.add(name.replace(/^(\w+) as \1$/, "$1"));
+      }
+      return "";
+    });
+  return `import {\n${
+    [...imports].sort().map((name) => `  ${name},\n`).join("")
+  }} from "./libraries.js";\n${code}`;
+}
+
+/** The files of the bundle. Our own code is not minified, so that a change of the client changes the same few lines. */
+async function build(): Promise<Map<string, string>> {
+  const app = await bundled("app.tsx", LIBRARIES.flatMap((name) => ["--external", name]));
+  return new Map([
+    ["libraries.js", await bundled("libraries.ts", ["--production"])],
+    ["app.js", withLibraries(app)],
+    ["app.css", await bundled("app.css")],
+    ["icon.svg", Deno.readTextFileSync(`${client}/icon.svg`).trim()],
+    ["index.html", Deno.readTextFileSync(`${client}/index.html`)],
+  ]);
+}
+
 function moduleOf(files: ReadonlyMap<string, string>): string {
   const entries = [...files].map(([name, text]) =>
-    `  ${JSON.stringify(name)}:\n    ${JSON.stringify(text)},`
+    `  "${name}": \`${text.replaceAll(/[\\`]|\$\{/g, "\\$&")}\`,`
   );
   return `// deno-fmt-ignore-file
 // deno-lint-ignore-file
 /**
- * The dashboard's files by name, for browsers; all but the page carry a hash of their contents in their names.
- * Written by scripts/build_dashboard.ts with Bun ${BUN_VERSION} from src/http/dashboard/client; do not edit.
+ * The dashboard's files by name, each before those that refer to it.
+ * Written by scripts/build_dashboard.ts from src/http/dashboard/client; do not edit.
  */
 
 export const bundle: Readonly<Record<string, string>> = {

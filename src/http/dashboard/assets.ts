@@ -1,7 +1,7 @@
-/** The files of the page, compressed once, with what browsers need to keep them and to trust nothing else. */
+/** The files of the page, compressed once, with their cache and security headers. */
 
 import { createHash } from "node:crypto";
-import { constants, gzipSync } from "node:zlib";
+import { gzipSync } from "node:zlib";
 import { bundle } from "./bundle.ts";
 
 const PAGE = "index.html";
@@ -39,22 +39,38 @@ interface Asset {
   readonly type: string;
 }
 
-const prepared = new Map<string, Asset>();
+let assets: ReadonlyMap<string, () => Asset> | undefined;
 
-function assetOf(name: string): Asset | null {
-  const known = prepared.get(name);
-  if (known !== undefined) return known;
-  const text = Object.hasOwn(bundle, name) ? bundle[name] : undefined;
-  if (text === undefined) return null;
+/** The files by their public names. All but the page have a hash of their contents in the name. */
+function publish(): Map<string, () => Asset> {
+  const published = new Map<string, () => Asset>();
+  const renamed: (readonly [string, string])[] = [];
+  for (const [name, source] of Object.entries(bundle)) {
+    const text = renamed.reduce(
+      (text, [plain, hashed]) => text.replaceAll(`/${plain}"`, `/${hashed}"`),
+      source,
+    );
+    const hash = createHash("sha256").update(text).digest("hex").slice(0, 20);
+    const hashedName = name === PAGE ? name : name.replace(".", `.${hash.slice(0, 10)}.`);
+    renamed.push([name, hashedName]);
+    let asset: Asset | undefined;
+    published.set(hashedName, () => asset ??= prepare(name, text, hash));
+  }
+  return published;
+}
+
+function prepare(name: string, text: string, hash: string): Asset {
   const plain = new TextEncoder().encode(text);
-  const asset: Asset = {
+  return {
     plain,
-    gzipped: new Uint8Array(gzipSync(plain, { level: constants.Z_BEST_COMPRESSION })),
-    etag: `"${createHash("sha256").update(plain).digest("hex").slice(0, 20)}"`,
+    gzipped: new Uint8Array(gzipSync(plain)),
+    etag: `"${hash}"`,
     type: types[name.slice(name.lastIndexOf(".") + 1)] ?? "application/octet-stream",
   };
-  prepared.set(name, asset);
-  return asset;
+}
+
+function assetOf(name: string): Asset | null {
+  return (assets ??= publish()).get(name)?.() ?? null;
 }
 
 /** The HTML page. Browsers check on each visit whether it has changed. */

@@ -1,17 +1,6687 @@
 // deno-fmt-ignore-file
 // deno-lint-ignore-file
 /**
- * The dashboard's files by name, for browsers; all but the page carry a hash of their contents in their names.
- * Written by scripts/build_dashboard.ts with Bun 1.4.5 from src/http/dashboard/client; do not edit.
+ * The dashboard's files by name, each before those that refer to it.
+ * Written by scripts/build_dashboard.ts from src/http/dashboard/client; do not edit.
  */
 
 export const bundle: Readonly<Record<string, string>> = {
-  "app.51a718d15a.js":
-    "var ue,ia,ii,Rn,ri,zr,sa,Br,aa,si,li,rd,ir=Symbol.for(\"pv\"),Wr={},Ur=[],ld=/^m(i|n|o|s|text|space)$/,ai=Array.isArray,ui=Ur.slice,Qn=Object.assign;function Zn(e){e&&e.parentNode&&e.remove()}function ua(e,t,n){var o,r,i,s={},u=arguments.length;for(i in t)i==\"key\"?o=t[i]:i==\"ref\"&&typeof e!=\"function\"?r=t[i]:s[i]=t[i];return u>2&&(s.children=u>3?ui.call(arguments,2):n),lr(e,s,o,r,null)}function lr(e,t,n,o,r){var i={type:e,props:t,key:n,ref:o,__k:null,__:null,__b:0,__e:null,__c:null,constructor:ir,__v:r||++ia,__i:-1,__u:0};return!r&&ue.vnode&&ue.vnode(i),i}function U(e){return e.children}function Eo(e,t){this.props=e,this.context=t,this.__g=0}function En(e,t){if(t==null)return e.__&&En(e.__,e.__i+1);for(var n;t<e.__k.length;t++)if((n=e.__k[t])&&n.__e)return n.__e;return typeof e.type!=\"function\"||e.props.__P?null:En(e)}function id(e){var t,n=e.__v,o=n.__e,r=[],i=[],s=e.__P;s&&((t=Qn({constructor:ir},n)).__v=n.__v+1,ue.vnode&&ue.vnode(t),ci(s,t,n,e.__n,s.namespaceURI,32&n.__u?[o]:null,r,o||En(n),32&n.__u,i),t.__v=n.__v,t.__.__k[t.__i]=t,ha(r,t,i),n.__=n.__e=null,t.__e!=o&&ca(t))}function ca(e){if((e=e.__)&&e.__c&&!e.props.__P)return e.__e=null,e.__k.some(function(t){return t&&(e.__e=t.__e)}),ca(e)}function ra(e){(8&e.__g||(e.__g|=8,Rn.push(e),zr++))&&ri==ue.debounceRendering||((ri=ue.debounceRendering)||queueMicrotask)(fa)}function fa(){try{for(var e,t=1;Rn.length;)Rn.length>t&&Rn.sort(sa),e=Rn.shift(),t=Rn.length,8&e.__g&&id(e)}finally{(zr=Rn.length)&&(ri||queueMicrotask)(fa)}}function da(e,t,n,o,r,i,s,u,f,m,h){var g,b,v,k,P,C,E=o.__k||Ur,w=t.length;for(f=sd(n,t,E,f,w),g=0;g<w;g++)(v=n.__k[g])!=null&&(b=~v.__i&&E[v.__i]||Wr,v.__i=g,C=ci(e,v,b,r,i,s,u,f,m,h),k=v.__e,(b.ref!=v.ref||8&b.__u)&&(b.ref&&fi(b.ref,null,v,b),v.ref&&h.push(v.ref,v.__c||k,v)),P=P||k,4&v.__u?(f=pa(v,f,e,!b.__v),b.__e&&(b.__e=null)):typeof v.type==\"function\"&&C!==void 0?f=C:k&&(f=k.nextSibling),v.__u&=-21);return n.__e=P,f}function sd(e,t,n,o,r){var i,s,u,f,m,h,g,b,v,k=n.length,P=k,C=0,E=0,w=e.__k=Array(r);for(i=0;i<r;i++)(s=t[i])!=null&&typeof s!=\"boolean\"&&typeof s!=\"function\"?(typeof s!=\"object\"||s.constructor===String?s=w[i]=lr(null,s):ai(s)?s=w[i]=lr(U,{children:s}):s.constructor===ir&&s.__b?s=w[i]=lr(s.type,s.props,s.key,s.ref,s.__v):w[i]=s,f=i+C,s.__=e,s.__b=e.__b+1,u=null,~(m=s.__i=ad(s,n,f,P))&&(P--,(u=n[m])&&(u.__u|=2)),u&&u.__v?(s.__u|=16,m==f-1?C--:m==f+1?C++:m!=f&&(m>f?C--:C++,E=1)):(~m||(r>k?C--:r<k&&C++),typeof s.type!=\"function\"&&(s.__u|=4))):w[i]=null;if(E){for(h=[],g=[],i=0;i<r;i++)if((s=w[i])&&16&s.__u){for(C=0,b=h.length;C<b;)h[v=C+b>>1]<s.__i?C=v+1:b=v;h[C]=s.__i,g[i]=C+1}for(C=h.length;i--;)g[i]&&(g[i]==C?C--:w[i].__u|=4)}if(P)for(i=0;i<k;i++)!(u=n[i])||2&u.__u||(u.__e==o&&(o=En(u)),di(u,u));return o}function pa(e,t,n,o){var r,i,s,u;if(typeof e.type==\"function\"){if(e.props.__P)return t;if(r=e.__k)for(i=0;i<r.length;i++)r[i]&&(r[i].__=e,t=pa(r[i],t,n,!1));return t}for(t&&!t.parentNode&&(t=En(e))&&!t.parentNode&&(t=null),s=e.__e,u=t;u&&u.nodeType==8;)u=u.nextSibling;for(s!=u&&(!o&&n.moveBefore&&s.parentNode?n.moveBefore(s,t):n.insertBefore(s,t||null)),t=s;(t=t&&t.nextSibling)&&t.nodeType==8&&!t.data.startsWith(\"$s\"););return t}function ad(e,t,n,o){var r,{key:i,type:s}=e,u=t[n],f=u&&!(2&u.__u);if(u===null&&i==null||f&&i==u.key&&s==u.type)return n;if(o>(f?1:0)){for(r=n-1;r>=0;r--)if((u=t[r])&&!(2&u.__u)&&i==u.key&&s==u.type)return r;for(r=n+1;r<t.length;r++)if((u=t[r])&&!(2&u.__u)&&i==u.key&&s==u.type)return r}return-1}function la(e,t,n){n==null&&(n=\"\"),t[0]==\"-\"?e.setProperty(t,n):e[t]=n}function Hr(e,t,n,o,r){var i,s;if(t==\"style\")if(typeof n==\"string\")e.style.cssText=n;else{if(typeof o==\"string\"&&(e.style.cssText=o=\"\"),o)for(t in o)n&&t in n||la(e.style,t);if(n)for(t in n)o&&n[t]==o[t]||la(e.style,t,n[t])}else if(t[0]==\"o\"&&t[1]==\"n\")typeof n!=\"function\"&&(n=null),typeof o!=\"function\"&&(o=null),(e.__e||(e.__e={}))[t]=n,n&&o||(s=li[t]||(li[t]=ud(t)),(e.__a||(e.__a={}))[t]=si,i=t!=(t=t.replace(aa,\"$1\")),(t=t.slice(2))[0]<\"a\"&&(t=t.toLowerCase()),n?e.addEventListener(t,s,i):e.removeEventListener(t,s,i));else{if(r==\"http://www.w3.org/2000/svg\")t=t.replace(/xlink(H|:h)/,\"h\").replace(/sName$/,\"s\");else if(t!=\"width\"&&t!=\"height\"&&t!=\"href\"&&t!=\"list\"&&t!=\"form\"&&t!=\"tabIndex\"&&t!=\"download\"&&t!=\"rowSpan\"&&t!=\"colSpan\"&&t!=\"role\"&&t!=\"popover\"&&t in e)try{return void(e[t]=n==null?\"\":n)}catch(u){}if(typeof n==\"function\")return;n==null||n===!1&&t[4]!=\"-\"?e.removeAttribute(t):e.setAttribute(t,t==\"popover\"&&n==1?\"\":n)}}function ud(e){return function(t){var n=this.__e;if(n){if(n=n[e],t[Br]==null)t[Br]=si++;else if(t[Br]<this.__a[e])return;return n(ue.event?ue.event(t):t)}}}function ci(e,t,n,o,r,i,s,u,f,m){var h,g,b,v,k,P,C,E,w,A,x,X,F,ee,j,ne,W,R,K=t.type;if(t.constructor!==ir)return null;128&n.__u&&(f=32&n.__u,h=n.__c.__z)&&(t.__u|=f,g=i=[],h.nodeType==8?u=Gr(h,i):i.push(h),u=i[0]||u),(h=ue.__b)&&h(t);e:if(typeof K==\"function\"){b=s.length;try{if(E=t.props,w=(h=K.prototype)&&h.render,A=(h=K.contextType)&&o[h.__c],x=h?A?A.props.value:h.__:o,(v=n.__c)?(t.__c=v,2&v.__g&&(v.__g|=1)):(w?t.__c=v=new K(E,x):(t.__c=v=new Eo(E,x),v.constructor=K,v.render=fd),A&&A.sub(v),v.state||(v.state={}),v.__n=o,v.__g|=8,v.__h=[],v.__k=[]),w&&(v.__s||(v.__s=v.state),K.getDerivedStateFromProps&&(v.__s==v.state&&(v.__s=Qn({},v.__s)),Qn(v.__s,K.getDerivedStateFromProps(E,v.__s)))),k=v.props,P=v.state,v.__v=t,n.__c){if(E!==k&&w&&!K.getDerivedStateFromProps&&v.componentWillReceiveProps&&v.componentWillReceiveProps(E,x),t.__v==n.__v&&!(8&v.__g)||!(4&v.__g)&&v.shouldComponentUpdate&&v.shouldComponentUpdate(E,v.__s,x)===!1){t.__v!=n.__v&&(v.props=E,v.state=v.__s,v.__g&=-9),t.__e=n.__e,t.__k=n.__k,t.__k.some(function(N){N&&(N.__=t)}),Ur.push.apply(v.__h,v.__k),v.__k=[],v.__h.length&&s.push(v),u=En(n);break e}v.componentWillUpdate&&v.componentWillUpdate(E,v.__s,x),w&&v.componentDidUpdate&&v.__h.push(function(){v.componentDidUpdate(k,P,C)})}else w&&!K.getDerivedStateFromProps&&v.componentWillMount&&v.componentWillMount(),w&&v.componentDidMount&&v.__h.push(v.componentDidMount);v.context=x,v.props=E,v.__P=e,v.__g&=-5,X=ue.__r,F=w?25:0;do v.__g&=-9,X&&X(t),h=v.render(v.props,v.state=v.__s,v.context);while(8&v.__g&&++F<25);w&&(Ur.push.apply(v.__h,v.__k),v.__k=[]),v.state=v.__s,v.getChildContext&&(o=Qn({},o,v.getChildContext())),w&&n.__c&&v.getSnapshotBeforeUpdate&&(C=v.getSnapshotBeforeUpdate(k,P)),ee=h&&h.type===U&&h.key==null?h.props.children:h,E.__P&&(h=u,r=(e=E.__P).namespaceURI,f=i=null,n.props&&n.props.__P!=e&&(n.__k.some(function(N){N&&di(N,N)}),n.__k=null),u=n.__k?En(n,0):null),u=da(e,ai(ee)?ee:[ee],t,n,o,r,i,s,u,f,m),E.__P&&(t.__e=null,u=h),t.__u&=-161,g&&g.some(Zn),v.__h.length&&s.push(v),1&v.__g&&(v.__g&=-4)}catch(N){if(s.length=b,t.__v=null,f||i)if(N&&N.then){if(t.__u|=128|f,i){for(~(W=i.indexOf(u||void 0))||(W=i.length);(R=i[W-1])&&R.nodeType==8;)W--;for(;W<i.length;W++)if(R=i[W])if(i[W]=null,j){if(R==ne)break}else{if(R.nodeType!=8)break;R.data.startsWith(\"$s\")&&(ne=Gr(j=R))}}if(!j){for(;u&&u.nodeType==8&&u.nextSibling;)u=u.nextSibling;j=u}(h=Gr(j=t.__c.__z||(t.__c.__z=j)))?(t.__e=j,u=h):t.__e=u,u=u&&u.nextSibling}else i&&i.some(Zn);else t.__e=n.__e;t.__k||(t.__k=n.__k||[]),N&&N.then||ma(t),ue.__e(N,t,n)}}else u=t.__e=cd(n.__e,t,n,o,r,i,s,f,m,e);return(h=ue.diffed)&&h(t),u}function Gr(e,t){if(e&&e.nodeType==8&&e.data.startsWith(\"$s\"))for(var n=1;e=e.nextSibling;){if(e.nodeType==8){if(e.data.startsWith(\"$s\"))n++;else if(e.data.startsWith(\"/$s\")&&!--n)return e}t&&t.push(e)}}function ma(e){e&&(e.__c&&(e.__c.__g|=4),e.__k&&e.__k.some(ma))}function ha(e,t,n){for(var o=0;o<n.length;)fi(n[o++],n[o++],n[o++]);ue.__c&&ue.__c(t,e),e.some(function(r){try{e=r.__h,r.__h=[],e.some(function(i){i.call(r)})}catch(i){ue.__e(i,r.__v)}})}function cd(e,t,n,o,r,i,s,u,f,m){var h,g,b,v,k,P,C,E,w=n.props||Wr,{props:A,type:x}=t;if(x==\"svg\"?r=\"http://www.w3.org/2000/svg\":x==\"math\"?r=\"http://www.w3.org/1998/Math/MathML\":r||(r=\"http://www.w3.org/1999/xhtml\"),i){for(h=0;h<i.length;h++)if((k=i[h])&&(x?k.localName==x:k.nodeType==3)){e=k,i[h]=null;break}}if(!e){if(E=m.ownerDocument||document,!x)return E.createTextNode(A);e=E.createElementNS(r,x,A.is?A:m),u&&(ue.__m&&ue.__m(t,i),u=!1),i=null}if(x){if(m=x==\"template\"&&e.content||e,i=x==\"textarea\"&&A.defaultValue!=null?null:i&&ui.call(m.childNodes),!u&&i)for(w={},h=0;h<e.attributes.length;h++)w[(k=e.attributes[h]).name]=k.value;for(h in w)k=w[h],h==\"dangerouslySetInnerHTML\"?b=k:h==\"children\"||(h in A)||h==\"value\"&&(\"defaultValue\"in A)||h==\"checked\"&&(\"defaultChecked\"in A)||Hr(e,h,null,k,r);for(h in A)k=A[h],h==\"children\"?v=k:h==\"dangerouslySetInnerHTML\"?g=k:h==\"value\"?P=k:h==\"checked\"?C=k:u&&typeof k!=\"function\"||w[h]===k||Hr(e,h,k,w[h],r);g?(u||b&&(g.__html==b.__html||g.__html==e.innerHTML)||(e.innerHTML=g.__html),t.__k=[]):(b&&(e.textContent=\"\"),(x==\"foreignObject\"||r==\"http://www.w3.org/1998/Math/MathML\"&&ld.test(x))&&(r=\"http://www.w3.org/1999/xhtml\"),da(m,ai(v)?v:[v],t,n,o,r,i,s,i?i[0]:n.__k&&En(n,0),u,f),i&&i.some(Zn)),u&&x!=\"textarea\"||(h=\"value\",x==\"progress\"&&P==null?e.removeAttribute(h):P==null||P===e[h]&&(x!=\"progress\"||P)||Hr(e,h,P,w[h],r),h=\"checked\",C!=null&&C!=e[h]&&Hr(e,h,C,w[h],r))}else w===A||u&&e.data==A||(e.data=A);return e}function fi(e,t,n,o){try{typeof e==\"function\"?t?t.__x=e(t)||1:o&&(o=o.__c||o.__e)&&(t=o.__x)&&(o.__x=null,typeof t==\"function\"?t():e(null)):e.current=t}catch(r){ue.__e(r,n)}}function di(e,t,n){var o,r,i,s;if(ue.unmount&&ue.unmount(e),!(o=e.ref)||o.current&&o.current!=e.__e||fi(o,null,t,e),o=e.__c){if(o.componentWillUnmount)try{o.componentWillUnmount()}catch(u){ue.__e(u,t)}o.__P=o.__n=null}if(o=e.__k)for(s=0;s<o.length;s++)o[s]&&di(o[s],t,typeof e.type!=\"function\"||n&&!e.props.__P);!n&&(o=e.__c)&&(o=o.__z)&&(r=Gr(o,i=[]))&&(o==e.__e&&i.some(Zn),Zn(r),Zn(o)),n||Zn(e.__e),e.__e=e.__c=e.__=null}function fd(e,t,n){return this.constructor(e,n)}function ga(e,t){var n,o,r,i;ue.__&&ue.__(e,t),t.nodeType==9&&(t=t.documentElement),o=(n=e&&32&e.__u)?null:t.__k,t.__k=lr(U,{children:[e]}),r=[],i=[],ci(t,t.__k,o||Wr,Wr,t.namespaceURI,o?null:t.firstChild?ui.call(t.childNodes):null,r,o?o.__e:t.firstChild,n,i),ha(r,t.__k,i),t.__k.props.children=null}ue={__e:function(e,t,n,o){for(var r,i,s;t=t.__;)if((r=t.__c)&&!(1&r.__g)){r.__g|=4;try{if((s=(i=r.constructor)&&i.getDerivedStateFromError)&&r.setState(i.getDerivedStateFromError(e)),r.componentDidCatch&&(r.componentDidCatch(e,o||{}),s=1),s&&8&r.__g)return void(r.__g|=2)}catch(u){e=u}}throw zr=0,e}},ia=0,ii=function(e){return e!=null&&e.constructor===ir},Eo.prototype.setState=function(e,t){var n=this.__s;n&&n!=this.state||(n=this.__s=Qn({},this.state)),typeof e==\"function\"&&(e=e(Qn({},n),this.props)),e&&(Qn(n,e),this.__v&&(t&&this.__k.push(t),ra(this)))},Eo.prototype.forceUpdate=function(e){this.__v&&(this.__g|=4,e&&this.__h.push(e),ra(this))},Eo.prototype.render=U,Rn=[],zr=0,sa=function(e,t){return e.__v.__b-t.__v.__b},Br=Symbol(),aa=/(PointerCapture)$|Capture$/i,si=0,li={},rd=0;var ar,_t,pi,ya,dd=Object.is,mi=0,Pa=[],hi=[],Ke=ue,{__b:va,__r:ba,diffed:_a,__c:wa,unmount:Sa,__:ka}=Ke;function yi(e,t){Ke.__h&&Ke.__h(_t,e,mi||t),mi=0;var n=_t.__H||(_t.__H={__:[],__h:[]});return e>=n.__.length&&n.__.push({}),n.__[e]}function Ct(e,t){var n=yi(ar++,3);!Ke.__s&&Ca(n.__H,t)&&(n.__P=!0,n.__=e,n.u=t,_t.__H.__h.push(n))}function tn(e){return mi=5,Ao(function(){return{current:e}},[])}function Ao(e,t){var n=yi(ar++,7);return Ca(n.__H,t)&&(n.__=e(),n.__H=t),n.__}function qr(){var e=yi(ar++,11);if(!e.__){for(var t=_t.__v;!t.__m&&t.__;)t=t.__;var n=t.__m||(t.__m=[0,0]);e.__=\"P\"+n[0]+\"-\"+n[1]++}return e.__}function pd(){var e;do{for(;e=hi.shift();)try{sr(e)}catch(n){Ke.__e(n,{__:(e=e.__P)&&e.__v})}for(;e=Pa.shift();){var t=e.__H;if(e.__P&&t)try{t.__h.some(sr),t.__h.some(gi),t.__h=[]}catch(n){t.__h=[],Ke.__e(n,e.__v)}}}while(hi.length)}Ke.__b=function(e){_t=null,va&&va(e)},Ke.__=function(e,t){e&&t.__k&&t.__k.__m&&(e.__m=t.__k.__m),ka&&ka(e,t)},Ke.__r=function(e){ba&&ba(e),ar=0;var t=(_t=e.__c).__H;t&&(pi==_t?_t.__h=[]:(t.__h.some(sr),t.__h.some(gi),ar=0),t.__h=[],t.__.some(function(n){n.__N&&(n.__=n.__N),n.u=n.__N=void 0})),pi=_t},Ke.diffed=function(e){_a&&_a(e);var t=e.__c;t&&t.__H&&(t.__H.__h.length&&Ta(Pa.push(t)),t.__H.__.some(function(n){n.u&&(n.__H=n.u)})),pi=_t=null},Ke.__c=function(e,t){t.some(function(n){try{n.__h.some(sr),n.__h=n.__h.filter(function(o){return!o.__||gi(o)})}catch(o){n.__h=[function(){throw o}]}}),wa&&wa(e,t)},Ke.unmount=function(e){Sa&&Sa(e);var t,n,o=e.__c;o&&o.__H&&(o.__H.__.some(function(r){try{if(r.__P&&r.__c){if(n===void 0){for(n=e.__;n&&(!n.__c||!n.__c.__P);)n=n.__;n=n&&n.__c}r.__P=n,Ta(hi.push(r))}else sr(r)}catch(i){t=i}}),o.__H=void 0,t&&Ke.__e(t,o.__v))};var xa=typeof requestAnimationFrame==\"function\";function md(e){var t,n=function(){clearTimeout(o),xa&&cancelAnimationFrame(t),setTimeout(e)},o=setTimeout(n,35);xa&&(t=requestAnimationFrame(n))}function Ta(e){e!=1&&ya==Ke.requestAnimationFrame||((ya=Ke.requestAnimationFrame)||md)(pd)}function sr(e){var t=_t,n=e.__c;typeof n==\"function\"&&(e.__c=void 0,n()),_t=t}function gi(e){var t=_t;e.__c=e.__(),_t=t}function Ca(e,t){return!e||e.length!=t.length||t.some(function(n,o){return!dd(n,e[o])})}var hd=Symbol.for(\"pv\"),gd=0;function l(e,t,n,o,r,i){t||(t={});var s,u,f=t;if(\"ref\"in f&&typeof e!=\"function\")for(u in f={},t)u==\"ref\"?s=t[u]:f[u]=t[u];var m={type:e,props:f,key:n,ref:s,__k:null,__:null,__b:0,__e:null,__c:null,constructor:hd,__v:--gd,__i:-1,__u:0};return(r||i)&&(m.__source=r,m.__self=i),ue.vnode&&ue.vnode(m),m}function $e({title:e,lead:t,crumb:n,children:o}){let r=tn(null);return Ct(()=>{document.title=`${e} · Sluice`;let i=document.activeElement;if(i===null||i===document.body||i.closest(\"nav\")!==null)return;r.current?.focus({preventScroll:!0})},[e]),l(\"div\",{class:\"page-head\",children:[l(\"div\",{children:[n&&l(\"a\",{class:\"crumb\",href:n.href,children:n.label}),l(\"h1\",{ref:r,tabIndex:-1,children:e}),t&&l(\"p\",{children:t})]}),o&&l(\"div\",{class:\"actions\",children:o})]})}function z({title:e,aside:t,flush:n,children:o}){return l(\"section\",{class:\"panel\",children:[e&&l(\"header\",{children:[l(\"h2\",{children:e}),t&&l(\"div\",{class:\"quiet small\",children:t})]}),l(\"div\",{class:n?\"flush\":\"body\",children:o})]})}function le({tone:e=\"plain\",children:t}){return l(\"span\",{class:`chip ${e}`,children:t})}function We({tone:e=\"plain\",children:t}){return l(\"div\",{class:`note ${e}`,role:e===\"bad\"?\"alert\":void 0,children:t})}function ie({title:e,children:t}){return l(\"div\",{class:\"empty\",children:[l(\"h2\",{children:e}),t]})}function An({items:e}){return l(\"dl\",{class:\"figures\",children:e.map(({label:t,value:n,unit:o,tone:r})=>l(\"div\",{children:[l(\"dt\",{children:t}),l(\"dd\",{class:r,children:[n,o&&l(\"small\",{children:[\" \",o]})]})]},t))})}function jr({share:e,label:t,warn:n}){let o=Math.max(0,Math.min(1,e))*100;return l(\"div\",{class:`bar ${n?\"warn\":\"\"}`,role:\"img\",\"aria-label\":t,children:l(\"span\",{style:{width:`${o}%`}})})}function Ma({label:e,items:t}){return l(\"nav\",{class:\"tabs\",\"aria-label\":e,children:t.map((n)=>l(\"a\",{href:n.href,\"aria-current\":n.on?\"page\":void 0,children:n.label},n.href))})}var yd={overview:\"M3 12h4l3-7 4 14 3-7h4\",brokers:\"M4 4h16v6H4zM4 14h16v6H4zM8 7h.01M8 17h.01\",topics:\"M4 6h16M4 12h16M4 18h10\",groups:\"M9 11a3.5 3.5 0 1 0 0-7 3.5 3.5 0 0 0 0 7zM2.5 20c.6-4 3-6 6.5-6s5.900 2 6.500 6M16 4.500a3.500 3.500 0 0 1 0 6.300M18.500 14.800c1.700.9 2.700 2.600 3 5.200\",flow:\"M3 6c7 0 7 6 18 6M3 18c7 0 7-6 18-6M3 12h18\",quorum:\"M12 3l7.800 4.500v9L12 21l-7.800-4.500v-9zM12 12v9M12 12l7.800-4.500M12 12L4.200 7.500\",manual:\"M5 4h11a3 3 0 0 1 3 3v13H8a3 3 0 0 1-3-3zM5 17a3 3 0 0 1 3-3h11M9 8h6\",laboratory:\"M9 3h6M10 3v6l-5.500 9.500A1.700 1.700 0 0 0 6 21h12a1.700 1.700 0 0 0 1.500-2.500L14 9V3M7.500 15h9\",sun:\"M12 8a4 4 0 1 0 0 8 4 4 0 0 0 0-8zM12 2v2.500M12 19.500V22M2 12h2.500M19.500 12H22M5 5l1.700 1.700M17.300 17.300L19 19M5 19l1.700-1.700M17.300 6.700L19 5\",moon:\"M20 14.500A8.500 8.500 0 0 1 9.500 4a8.500 8.500 0 1 0 10.500 10.500z\",system:\"M3 5h18v11H3zM9 20h6M12 16v4\"};function vi({name:e}){return l(\"svg\",{viewBox:\"0 0 24 24\",width:\"18\",height:\"18\",fill:\"none\",stroke:\"currentColor\",\"stroke-width\":\"1.8\",\"stroke-linecap\":\"round\",\"stroke-linejoin\":\"round\",\"aria-hidden\":\"true\",children:l(\"path\",{d:yd[e]})})}var vd=Symbol.for(\"preact-signals\");function Zr(){if(!(bn>1)){var e,t=!1;(function(){var r=Yr;Yr=void 0;while(r!==void 0){var i=r.S;if(i.v===r.v){for(var s=i.t;s!==void 0;s=s.x)if(s.i===r.i)s.i=i.i}r=r.o}})();while(cr!==void 0){var n=cr;cr=void 0,Kr++;while(n!==void 0){var o=n.u;if(n.u=void 0,n.f&=-3,!(8&n.f)&&Ea(n))try{n.c()}catch(r){if(!t)e=r,t=!0}n=o}}if(Kr=0,bn--,t)throw e}else bn--}function Oo(e){if(bn>0)return e();bi=++bd,bn++;try{return e()}finally{Zr()}}var ur,Ve=void 0;function fr(e){var t=Ve,n=ur;Ve=void 0,ur=void 0;try{return e()}finally{Ve=t,ur=n}}var cr=void 0,bn=0,Kr=0,bd=0,bi=0,Yr=void 0,Jr=0;function Ra(e){if(Ve!==void 0){var t=e.n;if(t===void 0||t.t!==Ve){if(t={i:0,S:e,p:Ve.s,n:void 0,t:Ve,e:void 0,x:void 0,r:t},Ve.s!==void 0)Ve.s.n=t;if(Ve.s=t,e.n=t,32&Ve.f)e.S(t);return t}else if(t.i===-1){if(t.i=0,t.n!==void 0){if(t.n.p=t.p,t.p!==void 0)t.p.n=t.n;t.p=Ve.s,t.n=void 0,Ve.s.n=t,Ve.s=t}return t}}}function et(e,t){this.v=e,this.i=0,this.n=void 0,this.t=void 0,this.l=0,this.W=t==null?void 0:t.watched,this.Z=t==null?void 0:t.unwatched,this.name=t==null?void 0:t.name}et.prototype.brand=vd;et.prototype.h=function(){return!0};et.prototype.S=function(e){var t=this,n=this.t;if(n!==e&&e.e===void 0)if(e.x=n,this.t=e,n!==void 0)n.e=e;else fr(function(){var o;(o=t.W)==null||o.call(t)})};et.prototype.U=function(e){var t=this;if(this.t!==void 0){var{e:n,x:o}=e;if(n!==void 0)n.x=o,e.e=void 0;if(o!==void 0)o.e=n,e.x=void 0;if(e===this.t){if(this.t=o,o===void 0)fr(function(){var r;(r=t.Z)==null||r.call(t)})}}};et.prototype.subscribe=function(e){var t=this;return On(function(){var n=t.value;fr(function(){return e(n)})},{name:\"sub\"})};et.prototype.valueOf=function(){return this.value};et.prototype.toString=function(){return this.value+\"\"};et.prototype.toJSON=function(){return this.value};et.prototype.peek=function(){var e=this;return fr(function(){return e.value})};Object.defineProperty(et.prototype,\"value\",{get:function(){var e=Ra(this);if(e!==void 0)e.i=this.i;return this.v},set:function(e){if(e!==this.v){if(Kr>100)throw Error(\"Cycle detected\");(function(n){if(bn!==0&&Kr===0){if(n.l!==bi)n.l=bi,Yr={S:n,v:n.v,i:n.i,o:Yr}}})(this),this.v=e,this.i++,Jr++,bn++;try{for(var t=this.t;t!==void 0;t=t.x)t.t.N()}finally{Zr()}}}});function de(e,t){return new et(e,t)}function Ea(e){for(var t=e.s;t!==void 0;t=t.n)if(t.S.i!==t.i||!t.S.h()||t.S.i!==t.i)return!0;return!1}function Aa(e){for(var t=e.s;t!==void 0;t=t.n){var n=t.S.n;if(n!==void 0)t.r=n;if(t.S.n=t,t.i=-1,t.n===void 0){e.s=t;break}}}function Oa(e){var t=e.s,n=void 0;while(t!==void 0){var o=t.p;if(t.i===-1){if(t.S.U(t),o!==void 0)o.n=t.n;if(t.n!==void 0)t.n.p=o}else n=t;if(t.S.n=t.r,t.r!==void 0)t.r=void 0;t=o}e.s=n}function Xn(e,t){et.call(this,void 0,t),this.x=e,this.s=void 0,this.g=Jr-1,this.f=4}Xn.prototype=new et;Xn.prototype.h=function(){if(this.f&=-3,1&this.f)return!1;if((36&this.f)==32)return!0;if(this.f&=-5,this.g===Jr)return!0;if(this.g=Jr,this.f|=1,this.i>0&&!Ea(this))return this.f&=-2,!0;var e=Ve;try{Aa(this),Ve=this;var t=this.x();if(16&this.f||this.v!==t||this.i===0)this.v=t,this.f&=-17,this.i++}catch(n){this.v=n,this.f|=16,this.i++}return Ve=e,Oa(this),this.f&=-2,!0};Xn.prototype.S=function(e){if(this.t===void 0){this.f|=36;for(var t=this.s;t!==void 0;t=t.n)t.S.S(t)}et.prototype.S.call(this,e)};Xn.prototype.U=function(e){if(this.t!==void 0){if(et.prototype.U.call(this,e),this.t===void 0){this.f&=-33;for(var t=this.s;t!==void 0;t=t.n)t.S.U(t)}}};Xn.prototype.N=function(){if(!(2&this.f)){this.f|=6;for(var e=this.t;e!==void 0;e=e.x)e.t.N()}};Object.defineProperty(Xn.prototype,\"value\",{get:function(){if(1&this.f)throw Error(\"Cycle detected\");var e=Ra(this);if(this.h(),e!==void 0)e.i=this.i;if(16&this.f)throw this.v;return this.v}});function Ut(e,t){return new Xn(e,t)}function $a(e){var t=e.j;if(e.j=void 0,typeof t==\"function\"){bn++;var n=Ve;Ve=void 0;try{t()}catch(o){throw e.f&=-2,e.f|=8,_i(e),o}finally{Ve=n,Zr()}}}function _i(e){for(var t=e.s;t!==void 0;t=t.n)t.S.U(t);e.x=void 0,e.s=void 0,$a(e)}function _d(e){if(Ve!==this)throw Error(\"Out-of-order effect\");Oa(this),Ve=e,this.f&=-2;try{if(8&this.f)_i(this)}finally{Zr()}}function $o(e,t){if(this.x=e,this.j=void 0,this.s=void 0,this.u=void 0,this.f=32,this.name=t==null?void 0:t.name,ur)ur.push(this)}$o.prototype.c=function(){var e=this.S();try{if(8&this.f)return;if(this.x===void 0)return;var t=this.x();if(typeof t==\"function\")this.j=t}finally{e()}};$o.prototype.S=function(){if(1&this.f)throw Error(\"Cycle detected\");this.f|=1,this.f&=-9,$a(this),Aa(this),bn++;var e=Ve;return Ve=this,_d.bind(this,e)};$o.prototype.N=function(){if(!(2&this.f))this.f|=2,this.u=cr,cr=this};$o.prototype.d=function(){if(this.f|=8,!(1&this.f))_i(this)};$o.prototype.dispose=function(){this.d()};function On(e,t){var n=new $o(e,t);try{n.c()}catch(r){throw n.d(),r}var o=n.d.bind(n);return o[Symbol.dispose]=o,o}var wi,pr,Qr,wd=typeof window<\"u\"&&!!window.__PREACT_SIGNALS_DEVTOOLS__,Na=[],La=[];On(function(){wi=this.N})();function No(e,t){ue[e]=t.bind(null,ue[e]||function(){})}function dr(e){if(Qr){var t=Qr;Qr=void 0,t()}Qr=e&&e.S()}function Da(e){var t=this,n=e.data,o=q(n);o.name=\"ReactiveDom\",o.value=n;var r=Ao(function(){var u=t,f=t.__v;while(f=f.__)if(f.__c){f.__c.__$f|=4;break}var m=Ut(function(){var v=o.value.value;return v===0?0:v===!0?\"\":v||\"\"}),h=Ut(function(){return!Array.isArray(m.value)&&!ii(m.value)}),g=On(function(){if(this.N=Fa,h.value){var v=m.value;if(u.__v&&u.__v.__e&&u.__v.__e.nodeType===3)u.__v.__e.data=v}}),b=t.__$u.d;return t.__$u.d=function(){g(),b.call(this)},[h,m]},[]),i=r[0],s=r[1];return i.value?s.peek():s.value}Da.displayName=\"ReactiveTextNode\";Object.defineProperties(et.prototype,{constructor:{configurable:!0,value:ua(U,null).constructor},type:{configurable:!0,value:Da},props:{configurable:!0,get:function(){var e=this;return{data:{get value(){return e.value}}}}},__b:{configurable:!0,value:1}});No(\"__b\",function(e,t){if(dr(),pr=void 0,typeof t.type==\"string\"){var n,o=t.props;for(var r in o)if(r!==\"children\"){var i=o[r];if(i instanceof et){if(!n)t.__np=n={};n[r]=i,o[r]=i.peek()}}}e(t)});No(\"__r\",function(e,t){if(e(t),t.type!==U){dr();var n,o=t.__c;if(o){if(o.__$f&=-2,(n=o.__$u)===void 0)o.__$u=n=function(r,i){var s;return On(function(){s=this},{name:i}),s.c=r,s}(function(r){return function(){var i;if(wd)(i=this.y)==null||i.call(this);r.__$f|=1,r.setState({})}}(o),typeof t.type==\"function\"?t.type.displayName||t.type.name:\"\")}pr=o,dr(n)}});No(\"__e\",function(e,t,n,o){dr(),pr=void 0,e(t,n,o)});No(\"diffed\",function(e,t){dr(),pr=void 0;var n;if(typeof t.type==\"string\"&&(n=t.__e)){var{__np:o,props:r}=t,i=n.U;if(i)for(var s in i){var u=i[s];if(!(u===void 0||o&&(s in o)))u.d(),i[s]=void 0}if(o){if(!i)i={},n.U=i;for(var f in o){var m=i[f],h=o[f];if(m===void 0)m=Sd(n,f,h,r),i[f]=m;else m.o(h,r)}}}e(t)});function Sd(e,t,n,o){var r=t in e&&e.ownerSVGElement===void 0,i=de(n);return{o:function(s,u){i.value=s,o=u},d:On(function(){this.N=Fa;var s=i.value.value;if(o[t]!==s)if(o[t]=s,r)e[t]=s;else if(s!=null&&(s!==!1||t[4]===\"-\"))e.setAttribute(t,s);else e.removeAttribute(t)})}}No(\"unmount\",function(e,t){if(typeof t.type==\"string\"){var n=t.__e;if(n){var o=n.U;if(o){n.U=void 0;for(var r in o){var i=o[r];if(i)i.d()}}}var s=t.__np;if(s){var u=t.props;for(var f in s)u[f]=s[f]}t.__np=void 0}else{var m=t.__c;if(m){m.__$f|=8;var h=m.__$u;if(h)m.__$u=void 0,h.d()}}e(t)});No(\"__h\",function(e,t,n,o){if(o<3)t.__$f|=2;e(t,n,o)});Eo.prototype.shouldComponentUpdate=function(e,t){if(this.__R)return!0;var n=this.__$u,o=n&&n.s!==void 0;for(var r in t)return!0;if(this.__f||typeof this.u==\"boolean\"&&this.u===!0){var i=2&this.__$f;if(!(o||i||4&this.__$f))return!0;if(1&this.__$f)return!0}else{if(!(o||4&this.__$f))return!0;if(3&this.__$f)return!0}for(var s in e)if(s!==\"__source\"&&e[s]!==this.props[s])return!0;for(var u in this.props)if(!(u in e))return!0;return!1};function q(e,t){return Ao(function(){return de(e,t)},[])}var kd=typeof requestAnimationFrame>\"u\"?setTimeout:function(e){var t=function(){clearTimeout(n),cancelAnimationFrame(o),e()},n=setTimeout(t,35),o=requestAnimationFrame(t)},xd=function(e){queueMicrotask(function(){queueMicrotask(e)})};function Td(){Oo(function(){var e;while(e=Na.shift())wi.call(e)})}function Pd(){if(Na.push(this)===1)(ue.requestAnimationFrame||kd)(Td)}function Cd(){Oo(function(){var e;while(e=La.shift())wi.call(e)})}function Fa(){if(La.push(this)===1)(ue.requestAnimationFrame||xd)(Cd)}function mr(e,t){var n=tn(e);n.current=e;var o=pr;Ct(function(){return On(function(){if(this.N=Pd,!(o&&8&o.__$f))return n.current()},t)},[])}var hy=-(2n**63n),gy=2n**63n-1n;function Md(e){let t=BigInt.asIntN(64,e),n=Number(t);return Number.isSafeInteger(n)?n:t}function Si(e){if(!/^-?\\d{1,30}$/.test(e))return null;let t=BigInt(e);return t===BigInt.asIntN(64,t)?Md(t):null}function Lo(e){return e.reduce((t,n)=>t+n,0)}var Ia=new TextDecoder(\"utf-8\",{ignoreBOM:!0});var Rd=64,Ha=256,Va=Array(Ha).fill(\"\");function Ba(e,t,n){if(n-t>Rd)return Ia.decode(e.subarray(t,n));let o=0;for(let u=t;u<n;u++){let f=e[u];if(f>127)return Ia.decode(e.subarray(t,n));o=Math.imul(o,31)+f|0}let r=(o^o>>>8)&Ha-1,i=Va[r];if(Ed(i,e,t,n))return i;let s=\"\";for(let u=t;u<n;u++)s+=String.fromCharCode(e[u]);return Va[r]=s}function Ed(e,t,n,o){if(e.length!==o-n)return!1;for(let r=0;r<e.length;r++)if(e.charCodeAt(r)!==t[n+r])return!1;return!0}var Ad=/\\d(?:[eE]|\\.(?:\\d*0(?!\\d)|0{6})|[\\d.]{15})|-0(?![\\d.])/,{rawJSON:Ga}=JSON;class Xr{text;constructor(e){this.text=e}toJSON(){if(Ga===void 0)throw TypeError(\"this runtime cannot write a number as a text\");return Ga(this.text)}}class Wa{utf8;constructor(e){this.utf8=e}get text(){return Ba(this.utf8,0,this.utf8.length)}toJSON(){throw Od}}var Od=TypeError(\"only printExact can write JSON that is a text\");function Ua(e){if(Number.isSafeInteger(e))return e;if(typeof e===\"number\")return Si(String(e));if(!(e instanceof Xr))return null;let t=Number(e.text);return Si(e.text)??(Number.isSafeInteger(t)?t:null)}var ki=512;function Do(e){return $d(e),Nd(e)}function $d(e){if(e.length>ki&&Dd(e))throw SyntaxError(`it is nested deeper than ${ki} levels`)}function Nd(e){let t=JSON.parse(e);return Ad.test(e)?new qa(e).value():t}class qa{#e;#t=0;constructor(e){this.#e=e}value(){switch(this.#n()){case\"[\":return this.#o();case\"{\":return this.#r();case'\"':return this.#l()}za.lastIndex=this.#t;let e=za.exec(this.#e)[0];this.#t+=e.length;let t=JSON.parse(e);return typeof t===\"number\"&&String(t)!==e?new Xr(e):t}#n(){for(;;this.#t++){let e=this.#e[this.#t];if(e>\" \"&&e!==\",\"&&e!==\":\")return e}}#o(){let e=[];for(this.#t++;this.#n()!==\"]\";)e.push(this.value());return this.#t++,e}#r(){let e={};for(this.#t++;this.#n()!==\"}\";)Ld(e,this.#l(),this.value());return this.#t++,e}#l(){let e=this.#t;return this.#t=ja(this.#e,e+1)+1,JSON.parse(this.#e.slice(e,this.#t))}}var za=/[^,\\]}\\s]+/y;function Ld(e,t,n){if(t!==\"__proto__\")e[t]=n;else Object.defineProperty(e,t,{value:n,configurable:!0,enumerable:!0,writable:!0})}function hr(e,t=0){try{return JSON.stringify(e,null,t)}catch{return xi(e,{margin:t===0?\"\":`\n`,indent:\" \".repeat(t)})}}function xi(e,t){if(typeof e===\"bigint\")return String(e);if(e instanceof Xr||e instanceof Wa)return e.text;if(typeof e!==\"object\"||e===null)return JSON.stringify(e)??\"null\";let n={...t,margin:t.margin+t.indent},o=t.margin===\"\"?\":\":\": \",[r,i]=Array.isArray(e)?\"[]\":\"{}\",s=Array.isArray(e)?e.map((u)=>xi(u,n)):Object.entries(e).filter(([,u])=>u!==void 0).map(([u,f])=>`${JSON.stringify(u)}${o}${xi(f,n)}`);if(s.length===0)return`${r}${i}`;return`${r}${n.margin}${s.join(`,${n.margin}`)}${t.margin}${i}`}function Dd(e){let t=0;for(let n=0;n<e.length;n++)switch(e.charCodeAt(n)){case 34:n=ja(e,n+1);break;case 91:case 123:if(++t>ki)return!0;break;case 93:case 125:t--}return!1}function ja(e,t){for(let n=t;;n++){if(n=e.indexOf('\"',n),n<0)return e.length;let o=0;while(e.charCodeAt(n-1-o)===92)o++;if(o%2===0)return n}}class Fo extends Error{name=\"ApiError\";status;constructor(e,t){super(e);this.status=t}}function ke(...e){return e.map((t)=>`/${encodeURIComponent(t)}`).join(\"\")}function eo(e){return`.${e}`}async function dt(e,t,n,o){let r=await Fd(e,t,n,o),i=await r.text(),s=null;try{s=i===\"\"?null:Do(i)}catch{if(r.ok)throw new Fo(\"The answer is not JSON.\",r.status)}if(!r.ok)throw new Fo(Id(s,r),r.status);return s}async function Fd(e,t,n,o){try{return await fetch(eo(t),{method:e,headers:{accept:\"application/json\",...n===void 0?{}:{\"content-type\":\"application/json\"}},...n===void 0?{}:{body:hr(n)},...o===void 0?{}:{signal:o}})}catch(r){if(o?.aborted)throw r;throw new Fo(\"The broker that serves this page does not answer. Is it running?\",0)}}function Id(e,t){if(e!==null&&typeof e===\"object\"){let{title:n,detail:o}=e,r=[o,n].filter((i)=>typeof i===\"string\"&&i!==\"\");if(r.length>0)return String(r[0])}return`The broker answered ${t.status} ${t.statusText}.`}class el{#e;#t;#n=null;#o=[];#r=new Map;constructor(e,t){this.#e=e,this.#t=t}get rates(){return this.#r}add(e,t){let n=this.#n;if(n!==null&&e<=n.atMs)return;if(this.#n={atMs:e,positions:t},n===null)return;let o=new Map;for(let[i,s]of t){let u=n.positions.get(i);if(u===void 0)continue;for(let f of this.#t(i))o.set(f,(o.get(f)??0)+Math.max(0,s-u))}let r={seconds:(e-n.atMs)/1000,moved:o};this.#o=[...this.#o,r].slice(-this.#e),this.#r=new Map([...o.keys()].map((i)=>[i,this.#l(i)]))}reset(){this.#n=null,this.#o=[],this.#r=new Map}#l(e){let t=0,n=0;for(let o of this.#o){let r=o.moved.get(e);if(r===void 0)continue;t+=r,n+=o.seconds}return n===0?0:t/n}}var Vd=3600,Hd=300,Ka=10,Bd=1000,Gd={ends:3,groups:5};class Ti{times=[];#e=new Map;#t;#n;#o;#r;constructor({gapMs:e,smoothing:t=Gd,maxSeries:n=1/0}){this.#t=e,this.#n=n,this.#o=new el(t.ends,Wd),this.#r=new el(t.groups,Ud)}series(e){return this.#e.get(e)??this.times.map(()=>null)}latest(e){return this.#e.get(e)?.at(-1)??null}add(e,t){let n=this.times.at(-1),o=t.atMs/1000;if(n!==void 0&&o<=n)return;if(n!==void 0&&t.atMs-n*1000>this.#l)this.#s(n+1,new Map),this.#o.reset(),this.#r.reset();let r=Pi(e,t),i=qd(t,r);if(r.size>0)this.#o.add(t.offsetsAtMs,r);if(t.groups===null)this.#i(\"lag:\",i);else this.#r.add(t.atMs,zd(t.groups));if(r.size>0&&this.#o.rates.size===0)this.#i(\"in\",i);if(r.size>0&&this.#r.rates.size===0)this.#i(\"out\",i);let s=r.size>0?[...this.#o.rates,...this.#r.rates]:[];for(let[u,f]of s)i.set(u,f);for(let[u,f]of r)i.set(`end:${u}`,f);this.#s(o,i)}get past(){let e=[...this.#e].filter(([t])=>!Ya(t));return{times:[...this.times],series:Object.fromEntries(e.map(([t,n])=>[t,[...n]]))}}fill({times:e,series:t}){let n=e.at(-1);if(n===void 0)return;let o=this.times.findIndex((s)=>s>n),r=o<0?this.times.length:o,i=new Map([...this.#e].map(([s,u])=>[s,u.slice(r)]));this.times.splice(0,r,...e),this.#e.clear();for(let s of new Set([...Object.keys(t),...i.keys()])){let u=i.get(s)??this.times.slice(e.length).map(()=>null);this.#e.set(s,[...t[s]??e.map(()=>null),...u])}if(o>=0)return;this.#o.reset(),this.#r.reset()}get#l(){let[e,t]=this.times.slice(-2),n=t===void 0?0:(t-e)*1500;return Math.max(this.#t,Math.min(n,Ka*1500))}ageOf(e,t,n){let o=this.series(`end:${e}/${t}`),r=this.times.at(-1)??0;for(let i=o.length-1;i>=0;i--){let s=o[i];if(typeof s===\"number\"&&s<=n)return(r-this.times[i])*1000}return null}#i(e,t){for(let[n,o]of this.#e){let r=o.at(-1);if(n.startsWith(e)&&typeof r===\"number\")t.set(n,r)}}#s(e,t){this.times.push(e);for(let n of t.keys()){let o=n.startsWith(\"end:\")||Ya(n)?this.#n/2:this.#n;if(this.#e.has(n)||this.#e.size>=o)continue;this.#e.set(n,this.times.slice(1).map(()=>null))}for(let[n,o]of this.#e)o.push(t.get(n)??null);while(this.times[0]<e-Vd||this.times.length>Bd)this.#u(0);this.#a(e-Hd);for(let[n,o]of this.#e)if(o.at(-1)===null&&o.every((r)=>r===null))this.#e.delete(n)}#a(e){let t=this.times.findLastIndex((n)=>n<=e);if(t<1||this.times[t]-this.times[t-1]>Ka-0.5)return;for(let n of this.#e.values())if(n[t]!==null)return this.#u(t)}#u(e){this.times.splice(e,1);for(let t of this.#e.values())t.splice(e,1)}}function Ya(e){return e.startsWith(\"in:\")&&e.includes(\"/\")}function Pi({topics:e,version:t},n){let o=new Map;if(n.offsets===null||n.version!==t)return o;for(let[r,{name:i}]of e.entries())for(let[s,u]of(n.offsets[r]?.ends??[]).entries())if(u>=0)o.set(`${i}/${s}`,u);return o}function zd(e){return new Map(e.flatMap(({groupId:t,committed:n})=>n.map(({topic:o,partition:r,offset:i})=>[`${o}/${r}/${t}`,i])))}function Wd(e){let t=e.slice(0,e.indexOf(\"/\")),n=[`in:${t}`,`in:${e}`];return t.startsWith(\"__\")?n:[\"in\",...n]}function Ud(e){let[t=\"\",,...n]=e.split(\"/\"),o=n.join(\"/\");return[\"out\",`out:${o}`,`out:${t}>${o}`]}function qd({local:e,quorum:t,groups:n},o){let r=new Map,i=(s,u)=>{if(u!==null&&u!==void 0)r.set(s,u)};if(e!==null&&e.windowMs>0){i(\"bytesIn\",e.totals.bytesInPerSecond),i(\"bytesOut\",e.totals.bytesOutPerSecond);for(let s of[\"produce\",\"fetch\"])i(`${s}P50`,e[s].p50Ms),i(`${s}P99`,e[s].p99Ms)}for(let{id:s,lag:u}of t?.replicas??[])i(`quorumLag:${s}`,u);for(let{groupId:s,committed:u}of n??[]){let f=u.map(({topic:m,partition:h,offset:g})=>Math.max(0,(o.get(`${m}/${h}`)??g)-g));if(f.length>0)i(`lag:${s}`,f.reduce((m,h)=>m+h,0))}return r}var Nn=de(\"connecting\"),Mi=de({demo:!1}),xe=de(null),ut=de(null),to=de(null),gr=de(new Map),Ln=de(null),jd=3500,tl=de([]),Lt=new Ti({gapMs:jd}),Be=de(0);function Me(e){return Lt.latest(e)??0}var Kd=20000,Ja=5000,Yd=1000,Jd=50,$n=null,Xa=0,Za;function Ci(){$n?.close();let e=$n=new EventSource(eo(\"/dashboard/events\"));e.addEventListener(\"layout\",(o)=>{xe.value=JSON.parse(o.data)});let t=()=>{if(clearTimeout(n),e.close(),$n!==e)return;$n=null;let o=Xa++===0;if(!o)Nn.value=\"lost\";setTimeout(()=>$n===null&&document.visibilityState===\"visible\"&&Ci(),o?Jd:Yd)},n=setTimeout(t,Ja);e.addEventListener(\"pulse\",(o)=>{clearTimeout(n),n=setTimeout(t,Ja),Zd(JSON.parse(o.data))}),e.onerror=t}function Zd(e){Xa=0,Oo(()=>{if(Nn.value=\"live\",e.groups!==null){if(to.value=e.groups,xe.value!==null)gr.value=Pi(xe.value,e)}if(e.storage!==null)Ln.value=e.storage;if(tl.value=e.transactions??tl.value,ut.value=e,xe.value!==null)Lt.add(xe.value,e);Be.value++})}function eu(){Ci(),Qa(),document.addEventListener(\"visibilitychange\",()=>{if(clearTimeout(Za),document.visibilityState===\"visible\"){if($n===null)Ci(),Qa();return}Za=setTimeout(()=>{$n?.close(),$n=null},Kd)})}async function Qa(){try{let e=await fetch(eo(\"/dashboard/history\"));if(!e.ok)return;Lt.fill(await e.json()),Be.value++}catch{}}async function tu(){try{let e=await fetch(eo(\"/dashboard/session\"));if(e.ok)Mi.value=await e.json()}catch{}}function nu(e){let[t=\"\",...n]=e.replace(/^#?\\/?/,\"\").split(\"?\");return{path:t.split(\"/\").filter((r)=>r!==\"\").map(Qd),query:new URLSearchParams(n.join(\"?\"))}}function Qd(e){try{return decodeURIComponent(e)}catch{return e}}function pe(e,t={}){let n=new URLSearchParams(t).toString();return`#/${e.map((o)=>encodeURIComponent(o)).join(\"/\")}${n===\"\"?\"\":`?${n}`}`}var qe=de(nu(globalThis.location?.hash??\"\")),Ri=de(0);function ou(){addEventListener(\"hashchange\",()=>{qe.value=nu(location.hash),Ri.value++})}function no(e){location.hash=pe(e)}function yr(e){let{path:t,query:n}=qe.peek(),o=new URLSearchParams(n);for(let[r,i]of Object.entries(e))if(i===null)o.delete(r);else o.set(r,i);if(o.toString()===n.toString())return;globalThis.history.replaceState(null,\"\",pe(t,Object.fromEntries(o))),qe.value={path:t,query:o}}function Dn(e,t=\"\"){return ru(e,t,{read:(n)=>n??t,write:(n)=>n})}function vr(e){return ru(e,!1,{read:(t)=>t!==null,write:()=>\"yes\"})}function ru(e,t,{read:n,write:o}){let r=q(n(qe.peek().query.get(e)));return mr(()=>{r.value=n(qe.value.query.get(e))}),mr(()=>yr({[e]:r.value===t?null:o(r.value)})),r}var Ei=\"sluice.theme\";function Xd(){try{let e=localStorage.getItem(Ei);return e===\"light\"||e===\"dark\"?e:\"system\"}catch{return\"system\"}}var Ai=de(\"system\"),nl=de(0);function Oi(e){if(Ai.value=e,e===\"system\")delete document.documentElement.dataset.theme;else document.documentElement.dataset.theme=e;try{if(e===\"system\")localStorage.removeItem(Ei);else localStorage.setItem(Ei,e)}catch{}nl.value++}function lu(){Oi(Xd()),matchMedia(\"(prefers-color-scheme: dark)\").addEventListener(\"change\",()=>nl.value++)}function br(e){return getComputedStyle(document.documentElement).getPropertyValue(e).trim()}var iu=[\"B\",\"KiB\",\"MiB\",\"GiB\",\"TiB\",\"PiB\"];function su(e){let t=e,n=0;while(t>=1024&&n<iu.length-1)t/=1024,n++;return`${t<10&&n>0?t.toFixed(1):Math.round(t)} ${iu[n]}`}var au=new Intl.NumberFormat(\"en\",{maximumFractionDigits:0}),ep=new Intl.NumberFormat(\"en\",{notation:\"compact\",maximumSignificantDigits:3}),Mt=\"–\";function J(e){return e===null||e===void 0||e<0?Mt:au.format(e)}function qt(e){if(e===null||e===void 0||!Number.isFinite(e))return Mt;return ep.format(e)}function Re(e){if(e===null||e===void 0||e<0||!Number.isFinite(e))return Mt;return su(e)}function uu(e){let t=Re(e);return t===Mt?t:`${t}/s`}function we(e){let t=qt(e);return t===Mt?t:`${t}/s`}var tp=[{name:\"d\",ms:86400000,rest:{name:\"h\",ms:3600000}},{name:\"h\",ms:3600000,rest:{name:\"min\",ms:60000}},{name:\"min\",ms:60000,rest:{name:\"s\",ms:1000}}];function Ye(e){if(e===null||e===void 0||e<0||!Number.isFinite(e))return Mt;if(e<1)return`${Number(e.toPrecision(2))} ms`;if(e<10)return`${e.toFixed(1)} ms`;if(e<1000)return`${Math.round(e)} ms`;if(e<60000)return`${Number((e/1000).toFixed(1))} s`;for(let{name:t,ms:n,rest:o}of tp){let r=Math.round(e/o.ms)*o.ms;if(r<n)continue;let i=Math.floor(r%n/o.ms);return`${Math.floor(r/n)} ${t}${i===0?\"\":` ${i} ${o.name}`}`}return\"1 min\"}function np(e){if(e>=1000000000000000000)return 6;return e>=1000000000000000&&e<10000000000000000?3:0}function $i(e){if(e===null||e===void 0||e<0)return Mt;let t=np(e),n=String(BigInt(e)),o=new Date(Number(n.slice(0,n.length-t)));if(Number.isNaN(o.getTime()))return n;return`${`${o.getFullYear()}-${ol(o.getMonth()+1)}-${ol(o.getDate())}`} ${Ni(o)}.${ol(o.getMilliseconds(),3)}${n.slice(n.length-t)}`}function Ni(e){return[e.getHours(),e.getMinutes(),e.getSeconds()].map((t)=>ol(t)).join(\":\")}function ol(e,t=2){return String(e).padStart(t,\"0\")}function Ue(e,t,n=`${t}s`){return`${au.format(e)} ${e===1?t:n}`}var wt=Ut(()=>cu(xe.value,ut.value,Ln.value)),Je=Ut(()=>lp(xe.value,ut.value,Ln.value)),Rt=Ut(()=>ip(to.value,gr.value)),oo=Ut(()=>cu(xe.value,null,null)),rl=Ut(()=>oo.value.flatMap(({partitions:e})=>e));function op({leader:e,isr:t,replicas:n},o){if(e<0)return\"offline\";if(t.length<Math.min(o,n.length))return\"under-min-isr\";return t.length<n.length?\"under-replicated\":\"well\"}function cu(e,t,n){if(e===null)return[];let o=new Map(n?.replicas.map((i)=>[`${i.topic}/${i.partition}/${i.broker}`,i])),r=t?.version===e.version?t.offsets:null;return e.topics.map((i,s)=>{let{starts:u=[],ends:f=[]}=r?.[s]??{},m=i.partitions.map((h,g)=>{let b=o.get(`${i.name}/${g}/${h.leader}`);return{...h,topic:i.name,index:g,start:u[g]??-1,end:f[g]??-1,sizeBytes:b?.sizeBytes??-1,remote:b?.remote??null,health:op(h,i.minInsyncReplicas)}});return rp(i,m)})}function rp({name:e,isInternal:t},n){let o=(r)=>n.reduce((i,s)=>i+Math.max(0,r(s)),0);return{name:e,isInternal:t,replication:Math.max(0,...n.map(({replicas:r})=>r.length)),records:o(({start:r,end:i})=>i-Math.max(0,r)),sizeBytes:o(({sizeBytes:r})=>r),partitions:n}}function lp(e,t,n){if(e===null)return[];let o=new Set((t?.quorum?.replicas??[]).filter(({isVoter:i})=>i).map(({id:i})=>i)),r=e.topics.flatMap(({isInternal:i,partitions:s})=>s.map((u)=>({...u,isInternal:i})));return e.brokers.map((i)=>{let{id:s}=i,u=r.filter(({replicas:h})=>h.includes(s)),f=u.filter(({leader:h})=>h===s),m=(n?.replicas??[]).filter((h)=>h.broker===s);return{...i,leaders:f.filter(({isInternal:h})=>!h).length,replicas:u.filter(({isInternal:h})=>!h).length,internalLeaders:f.filter(({isInternal:h})=>h).length,internalReplicas:u.filter(({isInternal:h})=>h).length,outOfSync:u.filter(({isr:h})=>!h.includes(s)).length,dataBytes:m.length===0?-1:m.reduce((h,{sizeBytes:g})=>h+g,0),isVoter:o.has(s),isActiveController:t?.quorum?.leaderId===s,isServingPage:e.nodeId===s}})}function ip(e,t){return(e??[]).map((n)=>({...n,lag:n.committed.reduce((o,{topic:r,partition:i,offset:s})=>{let u=t.get(`${r}/${i}`)??s;return o+Math.max(0,u-s)},0),topics:[...new Set(n.committed.map(({topic:o})=>o))].sort()}))}function ll(e,t){let n=t.filter(({isInternal:o})=>o).length;return`${Ue(t.length-n,e)}${n===0?\"\":` and ${J(n)} internal`}`}var Io=Ut(()=>Nn.value===\"lost\"||ut.value!==null&&ut.value.quorum===null),il=Ut(()=>{let e=[],t=rl.value,n=(s)=>t.filter((u)=>u.health===s).length,o=(s,u,f,m)=>{if(u>0)e.push({tone:s,text:Ue(u,f,m),href:\"#/brokers\"})};if(o(\"bad\",n(\"offline\"),\"partition has no leader\",\"partitions have no leader\"),o(\"bad\",n(\"under-min-isr\"),\"partition refuses acks=all\",\"partitions refuse acks=all\"),ut.value!==null&&ut.value.quorum===null)e.push({tone:\"bad\",text:\"no controller answers\",href:\"#/quorum\"});let r=Je.value.filter(({isFenced:s})=>s).length;o(\"warn\",r,\"broker is fenced\",\"brokers are fenced\");let i=n(\"under-replicated\");return o(\"warn\",i,\"partition lacks in-sync replicas\",\"partitions lack in-sync replicas\"),e});var fu=[{path:\"\",label:\"Overview\",icon:\"overview\"},{path:\"brokers\",label:\"Brokers\",icon:\"brokers\"},{path:\"topics\",label:\"Topics\",icon:\"topics\"},{path:\"groups\",label:\"Groups\",icon:\"groups\"},{path:\"flow\",label:\"Flow\",icon:\"flow\"},{path:\"quorum\",label:\"Quorum\",icon:\"quorum\"},{path:\"manual\",label:\"Manual\",icon:\"manual\"}],sp={path:\"laboratory\",label:\"Lab\",icon:\"laboratory\"},du={system:\"light\",light:\"dark\",dark:\"system\"},ap={system:\"system\",light:\"sun\",dark:\"moon\"};function up(){let e=Ai.value;return l(\"button\",{type:\"button\",class:\"button compact\",\"aria-label\":`Colours: ${e}. Change to ${du[e]}`,title:`Colours: ${e}`,onClick:()=>Oi(du[e]),children:l(vi,{name:ap[e]})})}function cp(){let[e=\"\"]=qe.value.path,t=Mi.value.demo?[...fu,sp]:fu;return l(\"nav\",{class:\"nav\",\"aria-label\":\"Screens\",children:l(\"ul\",{children:t.map(({path:n,label:o,icon:r})=>l(\"li\",{children:l(\"a\",{href:`#/${n}`,\"aria-current\":e===n?\"page\":void 0,children:[l(vi,{name:r}),o]})},n))})})}function fp(){if(Nn.value===\"lost\")return l(le,{tone:\"warn\",children:\"No connection\"});if(Nn.value===\"connecting\")return l(le,{children:\"Connecting\"});let[e]=il.value;if(e===void 0)return l(le,{tone:\"good\",children:\"All well\"});return l(le,{tone:e.tone,children:e.tone===\"bad\"?\"Trouble\":\"Degraded\"})}function dp(){if(!Io.value)return null;return l(\"div\",{class:\"lost\",role:\"status\",children:Nn.value===\"lost\"?\"No broker answers; what you see is how it was. Trying again every second.\":\"No controller leads the cluster: who serves and who leads is shown as it last was, and nothing of it can change.\"})}function pu({children:e}){return l(\"div\",{class:\"frame\",children:[l(\"a\",{class:\"skip\",href:\"#content\",onClick:(t)=>{t.preventDefault(),document.querySelector(\"h1\")?.focus()},children:\"Skip to the content\"}),l(\"div\",{class:\"side\",children:[l(\"a\",{class:\"brand\",href:\"#/\",children:[l(\"img\",{src:document.querySelector('link[rel=\"icon\"]')?.href??\"\",alt:\"\"}),\"Sluice\"]}),l(cp,{}),l(\"footer\",{children:[l(\"span\",{role:\"status\",children:l(fp,{})}),l(\"span\",{class:\"of-cluster\",children:xe.value===null?\"\":`Sluice ${xe.value.software}, by broker ${xe.value.nodeId}`}),l(\"span\",{children:l(up,{})})]})]}),l(\"main\",{class:\"main\",id:\"content\",children:[l(dp,{}),e]})]})}function Li({id:e,label:t,hint:n,class:o=\"\",children:r}){return l(\"div\",{class:`field ${o}`,children:[l(\"label\",{for:e,children:t}),r,n&&l(\"span\",{class:\"hint\",id:`${e}-hint`,children:n})]})}function Ne({label:e,value:t,hint:n,class:o,type:r=\"text\",...i}){let s=qr();return l(Li,{id:s,label:e,hint:n,class:o,children:l(\"input\",{...i,type:r,id:s,class:\"input\",value:t.value,step:1,autocomplete:\"off\",spellcheck:!1,\"aria-describedby\":n&&`${s}-hint`,onInput:(u)=>t.value=u.currentTarget.value})})}function sl({value:e,placeholder:t,...n}){let o=qr();return l(Li,{...n,id:o,children:l(\"textarea\",{id:o,class:\"input\",spellcheck:!1,value:e.value,placeholder:t,\"aria-describedby\":n.hint&&`${o}-hint`,onInput:(r)=>e.value=r.currentTarget.value})})}function pn({value:e,options:t,...n}){let o=qr();return l(Li,{...n,id:o,children:l(\"select\",{id:o,class:\"input\",value:e.value,onChange:(r)=>e.value=r.currentTarget.value,children:t.map(([r,i])=>l(\"option\",{value:r,children:i},r))})})}function _n({label:e,value:t}){return l(\"label\",{class:\"check\",children:[l(\"input\",{type:\"checkbox\",checked:t.value,onChange:(n)=>t.value=n.currentTarget.checked}),e]})}var _r={leader:\"leads\",\"in-sync\":\"in sync\",behind:\"not in sync\"};function wr({leader:e,isr:t},n){if(e===n)return\"leader\";return t.includes(n)?\"in-sync\":\"behind\"}function al({partition:e,broker:t,children:n}){let o=wr(e,t),r=`${e.topic}-${e.index}: broker ${t} ${_r[o]}`;return l(\"span\",{class:`gate ${o}`,title:r,children:n})}function Vo({label:e,heads:t,class:n,children:o}){return l(\"div\",{class:\"scroll\",role:\"region\",\"aria-label\":e,tabIndex:0,children:l(\"table\",{class:n,children:[t&&l(\"thead\",{children:l(\"tr\",{children:t})}),l(\"tbody\",{children:o})]})})}function Di(e){return e.map(({head:t,class:n,isHeadHidden:o})=>l(\"th\",{class:n,children:o?l(\"span\",{class:\"hidden\",children:t}):t},t))}function Se({label:e,class:t,rows:n,keyOf:o,columns:r,heads:i=Di(r)}){return l(Vo,{label:e,class:t,heads:i,children:n.map((s)=>l(\"tr\",{children:r.map(({head:u,class:f,cell:m})=>l(\"td\",{class:f,children:m(s)},u))},o(s)))})}function ul({rows:e,columns:t,order:n,most:o=1/0,...r}){let i=Dn(\"sort\",n),s=i.value.startsWith(\"-\"),u=t.find(({id:g})=>g===i.value.replace(/^-/,\"\"))??t[0],f=e.toSorted((g,b)=>(s?-1:1)*pp(u.value(g),u.value(b))),m=t.map((g)=>{let b=g===u,v=b?!s:g.class===\"number\";return l(\"th\",{class:g.class,\"aria-sort\":b?s?\"descending\":\"ascending\":\"none\",children:l(\"button\",{type:\"button\",class:\"sort\",\"data-on\":b?s?\"down\":\"up\":void 0,onClick:()=>i.value=v?`-${g.id}`:g.id,children:g.head})},g.id)}),h=t.map(({value:g,cell:b=g,...v})=>({...v,cell:b}));return l(Se,{...r,rows:f.slice(0,o),columns:h,heads:m})}function pp(e,t){return e<t?-1:e>t?1:0}var mp=100;function hp({topic:e,broker:t}){let n=e.partitions.filter(({replicas:i})=>i.includes(t)),r=[...Map.groupBy(n,(i)=>wr(i,t))].map(([i,{length:s}])=>`${s} ${_r[i]}`).join(\", \");return l(\"span\",{class:\"gates\",role:\"img\",\"aria-label\":r===\"\"?\"none\":r,children:n.map((i)=>l(al,{partition:i,broker:t,children:i.index},i.index))})}function cl(){let e=vr(\"internal\"),t=vr(\"trouble\"),n=Je.value,o=oo.value.filter(({isInternal:r,partitions:i})=>(e.value||!r)&&(!t.value||i.some(({health:s})=>s!==\"well\")));return l(z,{title:\"Partitions on brokers\",flush:!0,aside:l(\"span\",{class:\"row\",children:[l(_n,{label:\"Internal\",value:e}),l(_n,{label:\"Only problems\",value:t})]}),children:[l(\"div\",{class:\"legend map-legend\",children:[l(\"span\",{children:[l(\"span\",{class:\"gate leader\",children:\"0\"}),\" leads\"]}),l(\"span\",{children:[l(\"span\",{class:\"gate in-sync\",children:\"0\"}),\" follows, in sync\"]}),l(\"span\",{children:[l(\"span\",{class:\"gate behind\",children:\"0\"}),\" behind or away\"]}),l(\"span\",{children:[l(\"span\",{class:\"gate offline\",children:\"0\"}),\" no leader\"]})]}),o.length===0?l(ie,{title:t.value?\"No partition is in trouble\":\"No topics yet\",children:!e.value&&l(\"p\",{class:\"quiet\",children:'Internal topics are shown when \"Internal\" is ticked.'})}):l(Se,{label:\"Partitions on brokers\",class:\"map\",rows:o.slice(0,mp),keyOf:({name:r})=>r,columns:[{head:\"Topic\",cell:({name:r})=>l(\"a\",{href:pe([\"topics\",r]),children:r})},...n.map(({id:r,isFenced:i})=>({head:`Broker ${r}${i?\" (fenced)\":\"\"}`,cell:(s)=>l(hp,{topic:s,broker:r})})),{head:\"No leader\",cell:(r)=>l(gp,{topic:r})}]})]})}function gp({topic:e}){let t=e.partitions.filter(({leader:n})=>n<0);if(t.length===0)return l(\"span\",{class:\"quiet\",children:\"none\"});return l(\"span\",{class:\"gates\",role:\"img\",\"aria-label\":`${Ue(t.length,\"partition\")} without leader`,children:t.map(({index:n})=>l(\"span\",{class:\"gate offline\",children:n},n))})}var Fi=\"No rack\";function Ii({broker:{isFenced:e,isStopping:t}}){if(e)return l(le,{tone:\"bad\",children:\"Fenced\"});if(t)return l(le,{tone:\"warn\",children:\"Leaving\"});return l(le,{tone:\"good\",children:\"Serves\"})}function yp({broker:{id:e,dataBytes:t}}){let n=(Ln.value?.disks??[]).filter((o)=>o.broker===e&&o.totalBytes>0);return l(\"div\",{class:\"disks quiet small\",children:[l(\"span\",{children:[Re(t),\" of logs\"]}),n.map(({path:o,totalBytes:r,usableBytes:i})=>{let s=`${Re(i)} available of ${Re(r)}`,u=1-i/r;return l(\"div\",{title:o,children:[l(jr,{share:u,warn:u>0.85,label:s}),l(\"span\",{children:[n.length>1&&l(\"code\",{children:o}),\" \",s]})]},o)})]})}function mu({label:e,own:t,internal:n}){return l(\"div\",{children:[l(\"dt\",{children:e}),l(\"dd\",{children:[J(t),n>0&&l(\"small\",{title:\"of internal topics\",children:[\"and \",J(n),\" internal\"]})]})]})}function vp({broker:e}){let{id:t,host:n,port:o,outOfSync:r,isVoter:i,isActiveController:s,isServingPage:u}=e;return l(\"article\",{class:`broker ${e.isFenced?\"fenced\":\"\"}`,\"aria-label\":`Broker ${t}`,children:[l(\"div\",{class:\"row\",children:[l(\"h3\",{class:\"broker-name\",children:[\"Broker \",t]}),l(Ii,{broker:e})]}),l(\"p\",{class:\"row small\",children:[l(\"code\",{children:[n,\":\",o]}),s&&l(le,{tone:\"accent\",children:\"Active controller\"}),i&&!s&&l(le,{children:\"Controller\"}),u&&l(\"span\",{class:\"quiet\",children:\"serves this page\"})]}),l(\"dl\",{class:\"broker-figures\",children:[l(mu,{label:\"Leads\",own:e.leaders,internal:e.internalLeaders}),l(mu,{label:\"Replicas\",own:e.replicas,internal:e.internalReplicas}),l(\"div\",{class:r>0?\"warn\":\"\",children:[l(\"dt\",{children:\"Behind\"}),l(\"dd\",{children:J(r)})]})]}),l(yp,{broker:e})]})}function hu(){let e=Je.value,t=new Set(e.map(({host:r})=>r)).size,n=t>1&&t<e.length,o=Map.groupBy(e,({rack:r,host:i})=>r??(n?i:Fi));return l(U,{children:[l($e,{title:\"Brokers\",lead:\"Who is there, who leads, and whose copies are in sync. Controllers vote on the metadata; one of them is active.\"}),l(\"div\",{class:\"stack\",children:[e.length===0&&l(z,{children:l(ie,{title:xe.value===null?\"Loading\":\"No broker is registered\"})}),l(\"div\",{class:\"racks\",children:[...o].map(([r,i])=>l(\"section\",{class:\"rack\",\"aria-label\":r===Fi?r:`Rack ${r}`,children:[(o.size>1||r!==Fi)&&l(\"h2\",{children:r}),l(\"div\",{class:\"rack-brokers\",children:i.map((s)=>l(vp,{broker:s},s.id))})]},r))}),e.length>0&&l(cl,{})]})]})}var fl=34,bp=1.5,Vi=18,_p=260;function vu(e,t,n){let o=Lo(e.flatMap(({partitions:P})=>P)),r=t.flatMap((P)=>P.reads),i=_p/Math.max(o,Lo(r.map(({rate:P})=>P)),0.000000001),s=Math.max(12,Math.min(22,n/40)),u=(P)=>P<=0?0:Math.max(bp,P*i),f=e.map(({name:P,partitions:C})=>{let E=Lo(C),w=Lo(r.filter(({topic:A})=>A===P).map((A)=>A.rate));return{id:P,rate:E,height:Math.max(fl,E*i,w*i,C.length*4)}}),m=gu(f,n*0.46,s),h=t.map(({groupId:P,reads:C})=>{let E=Lo(C.map((w)=>w.rate));return{id:P,rate:E,height:Math.max(fl,E*i)}}),g=gu(h,n-s,s),b=Math.max(yu(m),yu(g),fl*2),v=Math.max(fl,o*i),k={id:\"producers\",x:0,y:(b-v)/2,width:s,height:v,rate:o};return{height:b,producers:k,topics:m.map((P,C)=>({...P,partitions:wp(P,e[C].partitions)})),groups:g,bands:Sp(k,m,g,t,u)}}function gu(e,t,n){let o=Vi;return e.map((r)=>{let i={...r,x:t,y:o,width:n};return o+=r.height+Vi+16,i})}function yu(e){let t=e.at(-1);return t===void 0?0:t.y+t.height+Vi}function wp(e,t){let n=e.height/Math.max(1,t.length);return t.map((o,r)=>({id:`${e.id}/${r}`,index:r,x:e.x,y:e.y+r*n,width:e.width,height:Math.max(1,n-1),rate:o}))}function Sp(e,t,n,o,r){let i=[],s=new dl(e),u=new Map(t.map((f)=>[f.id,new dl(f)]));for(let f of t){let m=r(f.rate),h=f.y+f.height/2;i.push({id:`>${f.id}`,rate:f.rate,thickness:m,from:{x:e.x+e.width,y:s.take(m)},to:{x:f.x,y:h}})}for(let[f,{groupId:m,reads:h}]of o.entries()){let g=n[f],b=new dl(g);for(let{topic:v,rate:k}of h){let P=t.find(({id:E})=>E===v);if(P===void 0)continue;let C=r(k);i.push({id:`${v}>${m}`,rate:k,thickness:C,from:{x:P.x+P.width,y:u.get(v).take(C)},to:{x:g.x,y:b.take(C)}})}}return i}class dl{#e;#t;constructor({y:e,height:t}){this.#e=e,this.#t=e+t}take(e){let t=Math.max(e,4),n=Math.min(this.#e+t/2,this.#t-Math.min(t,4)/2);return this.#e+=t,n}}function Ho(){let e=Je.value.find(({isServingPage:o})=>o)??Je.value[0],t=e===void 0?\"127.0.0.1:9092\":`${e.host}:${e.port}`,n=t===\"127.0.0.1:9092\"?\"\":` --bootstrap ${t}`;return l(z,{children:l(ie,{title:\"Send the first record\",children:[l(\"p\",{children:\"Nothing has been written yet. Topics come into being when something is produced to them; these two lines create one and read it:\"}),l(\"pre\",{children:`echo '{\"hello\":\"world\"}' | sluice produce greetings${n}\nsluice consume greetings --from start${n}`}),l(\"p\",{class:\"quiet\",children:[\"Any Kafka client works: its bootstrap server is \",l(\"code\",{children:t}),\".\",\" \",l(\"a\",{href:\"#/topics\",children:\"Create a topic here\"}),\" to choose partitions and replicas yourself.\"]})]})})}var kp=10,xp=10,Tp=560;function bu(e){return e.filter(({isInternal:t})=>!t).sort((t,n)=>Me(`in:${n.name}`)-Me(`in:${t.name}`)).slice(0,kp).sort((t,n)=>t.name<n.name?-1:1)}function Pp({band:{rate:e,thickness:t,from:n,to:o}}){let r=(o.x-n.x)/2,i=`M${n.x} ${n.y}C${n.x+r} ${n.y} ${o.x-r} ${o.y} ${o.x} ${o.y}`;if(e<=0)return l(\"path\",{class:\"band idle\",d:i,\"stroke-width\":\"1.5\"});return l(\"g\",{children:[l(\"path\",{class:\"band\",d:i,\"stroke-width\":t}),l(\"path\",{class:`drops ${e>100?\"fast\":\"\"}`,d:i,\"stroke-width\":Math.min(t,3)})]})}function Hi({box:e,text:t,note:n,end:o}){return l(\"text\",{x:o?e.x+e.width:e.x,y:e.y-6,\"text-anchor\":o?\"end\":\"start\",children:[l(\"tspan\",{class:\"flow-name\",children:t}),n!==null&&l(\"tspan\",{class:\"flow-rate\",dx:\"7\",children:n})]})}function Cp({box:e,isNarrow:t}){let n=Math.max(0.000000001,...e.partitions.map((o)=>o.rate));return l(\"g\",{class:\"flow-topic\",onClick:()=>no([\"topics\",e.id]),children:[e.partitions.map(({index:o,x:r,y:i,width:s,height:u,rate:f})=>l(\"rect\",{x:r,y:i,width:s,height:u,rx:\"2\",opacity:0.35+0.65*f/n,children:l(\"title\",{children:`${e.id}-${o}: ${we(f)}`})},o)),l(Hi,{box:e,text:_u(e.id,t),note:t?null:we(e.rate)})]})}function Mp(e,t){let n=e.map((o)=>t.findIndex((r)=>r.name===o)).filter((o)=>o>=0);return n.length===0?-1:n.reduce((o,r)=>o+r,0)/n.length}function _u(e,t){let n=t?14:28;return e.length>n?`${e.slice(0,n-1)}…`:e}function Rp({width:e}){let t=bu(wt.value),n=Rt.value.map((u)=>({...u,place:Mp(u.topics,t)})).filter(({place:u})=>u>=0).sort((u,f)=>u.place-f.place).slice(0,xp),o=vu(t.map(({name:u,partitions:f})=>({name:u,partitions:f.map(({index:m})=>Me(`in:${u}/${m}`))})),n.map(({groupId:u,topics:f})=>({groupId:u,reads:f.map((m)=>({topic:m,rate:Me(`out:${m}>${u}`)}))})),e),{producers:r,height:i}=o,s=e<Tp;return l(\"svg\",{class:\"flow\",width:e,height:i+8,viewBox:`0 0 ${e} ${i+8}`,role:\"img\",\"aria-label\":\"Flow of records; the table below has the same data\",children:[o.bands.map((u)=>l(Pp,{band:u},u.id)),l(\"rect\",{class:\"flow-producers\",x:r.x,y:r.y,width:r.width,height:r.height,rx:\"4\"}),l(Hi,{box:r,text:\"Producers\",note:s?null:we(r.rate)}),o.topics.map((u)=>l(Cp,{box:u,isNarrow:s},u.id)),o.groups.map((u,f)=>l(\"g\",{class:\"flow-group\",onClick:()=>no([\"groups\",u.id]),children:[l(\"rect\",{x:u.x,y:u.y,width:u.width,height:u.height,rx:\"4\"}),l(Hi,{box:u,text:_u(u.id,s),note:s?null:`lag ${qt(n[f].lag)}`,end:!0})]},u.id))]})}function Ep(){let e=bu(wt.value);return l(\"ul\",{class:\"flow-words\",children:e.map(({name:t,partitions:n})=>{let o=Rt.value.filter((r)=>r.topics.includes(t));return l(\"li\",{children:[l(\"a\",{href:`#/topics/${encodeURIComponent(t)}`,children:t}),\": \",we(Me(`in:${t}`)),\" into\",\" \",Ue(n.length,\"partition\"),\"; \",o.length===0?l(\"span\",{class:\"quiet\",children:\"no group reads it\"}):o.map(({groupId:r,members:i})=>`${r} takes ${we(Me(`out:${t}>${r}`))} with ${Ue(i.length,\"member\")}`).join(\"; \")]},t)})})}function wu(){Be.value;let e=tn(null),t=q(0);Ct(()=>{let o=()=>t.value=e.current?.clientWidth??0;o();let r=new ResizeObserver(o);return r.observe(e.current),()=>r.disconnect()},[]);let n=xe.value!==null&&wt.value.every(({isInternal:o})=>o);return l(U,{children:[l($e,{title:\"Flow\",lead:\"The width of a band shows records per second. Groups move on when they commit.\"}),l(\"div\",{class:\"stack\",children:[n&&l(Ho,{}),l(z,{children:l(\"div\",{ref:e,class:\"flow-place\",children:t.value>0&&!n&&l(Rp,{width:t.value})})}),!n&&l(z,{title:\"As a table\",children:l(Ep,{})})]})]})}var Ap=\"u-hz\",Op=\"u-vt\",$p=\"u-title\",Np=\"u-wrap\",Lp=\"u-under\",Dp=\"u-over\",Fp=\"u-axis\",io=\"u-off\",Ip=\"u-select\",Vp=\"u-cursor-x\",Hp=\"u-cursor-y\",Bp=\"u-cursor-pt\",Gp=\"u-legend\",zp=\"u-live\",Wp=\"u-inline\",Up=\"u-series\",qp=\"u-marker\",Su=\"u-label\",jp=\"u-value\";var ku=\"#0000\";var jo=typeof window<\"u\",Ui=jo?document:null,Go=jo?window:null,Kp=jo?navigator:null,ge,pl;function qi(){let e=devicePixelRatio;if(ge!=e)ge=e,pl&&Ki(\"change\",pl,qi),pl=matchMedia(`(min-resolution: ${ge-0.001}dppx) and (max-resolution: ${ge+0.001}dppx)`),so(\"change\",pl,qi),Go.dispatchEvent(new CustomEvent(\"dppxchange\"))}function Dt(e,t){if(t!=null){let n=e.classList;!n.contains(t)&&n.add(t)}}function ji(e,t){let n=e.classList;n.contains(t)&&n.remove(t)}function Le(e,t,n){e.style[t]=n+\"px\"}function nn(e,t,n,o){let r=Ui.createElement(e);if(t!=null)Dt(r,t);if(n!=null)n.insertBefore(r,o);return r}function jt(e,t){return nn(\"div\",e,t)}var xu=new WeakMap;function mn(e,t,n,o,r){let i=\"translate(\"+t+\"px,\"+n+\"px)\",s=xu.get(e);if(i!=s)if(e.style.transform=i,xu.set(e,i),t<0||n<0||t>o||n>r)Dt(e,io);else ji(e,io)}var Tu=new WeakMap;function Pu(e,t,n){let o=t+n,r=Tu.get(e);if(o!=r)Tu.set(e,o),e.style.background=t,e.style.borderColor=n}var Cu=new WeakMap;function Mu(e,t,n,o){let r=t+\"\"+n,i=Cu.get(e);if(r!=i)Cu.set(e,r),e.style.height=n+\"px\",e.style.width=t+\"px\",e.style.marginLeft=o?-t/2+\"px\":0,e.style.marginTop=o?-n/2+\"px\":0}var ts={passive:!0},Yp={...ts,capture:!0};function so(e,t,n,o){t.addEventListener(e,n,o?Yp:ts)}function Ki(e,t,n,o){t.removeEventListener(e,n,ts)}jo&&qi();function on(e,t,n,o){let r;n=n||0,o=o||t.length-1;let i=o<=2147483647;while(o-n>1)if(r=i?n+o>>1:Ft((n+o)/2),t[r]<e)n=r;else o=r;if(e-t[n]<=t[o]-e)return n;return o}function nc(e){return(n,o,r)=>{let i=-1,s=-1;for(let u=o;u<=r;u++)if(e(n[u])){i=u;break}for(let u=r;u>=o;u--)if(e(n[u])){s=u;break}return[i,s]}}var oc=(e)=>e!=null,rc=(e)=>e!=null&&e>0,bl=nc(oc),Jp=nc(rc);function Zp(e,t,n,o=0,r=!1){let i=r?Jp:bl,s=r?rc:oc;[t,n]=i(e,t,n);let u=e[t],f=e[t];if(t>-1)if(o==1)u=e[t],f=e[n];else if(o==-1)u=e[n],f=e[t];else for(let m=t;m<=n;m++){let h=e[m];if(s(h)){if(h<u)u=h;else if(h>f)f=h}}return[u??Te,f??-Te]}function _l(e,t,n,o){let r=Au(e),i=Au(t);if(e==t)if(r==-1)e*=n,t/=n;else e/=n,t*=n;let s=n==10?wn:lc,u=r==1?Ft:Kt,f=i==1?Kt:Ft,m=u(s(nt(e))),h=f(s(nt(t))),g=zo(n,m),b=zo(n,h);if(n==10){if(m<0)g=Pe(g,-m);if(h<0)b=Pe(b,-h)}if(o||n==2)e=g*r,t=b*i;else e=uc(e,g),t=wl(t,b);return[e,t]}function ns(e,t,n,o){let r=_l(e,t,n,o);if(e==0)r[0]=0;if(t==0)r[1]=0;return r}var os=0.1,Ru={mode:3,pad:os},xr={pad:0,soft:null,mode:0},Qp={min:xr,max:xr};function yl(e,t,n,o){if(Sl(n))return Eu(e,t,n);return xr.pad=n,xr.soft=o?0:null,xr.mode=o?3:0,Eu(e,t,Qp)}function me(e,t){return e==null?t:e}function Xp(e,t,n){t=me(t,0),n=me(n,e.length-1);while(t<=n){if(e[t]!=null)return!0;t++}return!1}function Eu(e,t,n){let{min:o,max:r}=n,i=me(o.pad,0),s=me(r.pad,0),u=me(o.hard,-Te),f=me(r.hard,Te),m=me(o.soft,Te),h=me(r.soft,-Te),g=me(o.mode,0),b=me(r.mode,0),v=t-e,k=wn(v),P=St(nt(e),nt(t)),C=wn(P),E=nt(C-k);if(v<0.000000000000000000000001||E>10){if(v=0,e==0||t==0){if(v=0.000000000000000000000001,g==2&&m!=Te)i=0;if(b==2&&h!=-Te)s=0}}let w=v||P||1000,A=wn(w),x=zo(10,Ft(A)),X=w*(v==0?e==0?0.1:1:i),F=Pe(uc(e-X,x/10),24),ee=e>=m&&(g==1||g==3&&F<=m||g==2&&F>=m)?m:Te,j=St(u,F<ee&&e>=ee?ee:rn(ee,F)),ne=w*(v==0?t==0?0.1:1:s),W=Pe(wl(t+ne,x/10),24),R=t<=h&&(b==1||b==3&&W>=h||b==2&&W<=h)?h:-Te,K=rn(f,W>R&&t<=R?R:St(R,W));if(j==K&&j==0)K=100;return[j,K]}var em=new Intl.NumberFormat(jo?Kp.language:\"en-US\"),rs=(e)=>em.format(e),It=Math,{PI:gl,abs:nt,floor:Ft,round:tt,ceil:Kt,min:rn,max:St,pow:zo,sign:Au,log10:wn,log2:lc}=It,tm=(e,t=1)=>It.sinh(e)*t,Bi=(e,t=1)=>It.asinh(e/t),Te=1/0;function Ou(e){return(wn((e^e>>31)-(e>>31))|0)+1}function Yi(e,t,n){return rn(St(e,t),n)}function ic(e){return typeof e==\"function\"}function se(e){return ic(e)?e:()=>e}var nm=()=>{},sc=(e)=>e,ac=(e,t)=>t,om=(e)=>null,$u=(e)=>!0,Nu=(e,t)=>e==t,rm=/\\.\\d*?(?=9{6,}|0{6,})/gm,ao=(e)=>{if(fc(e)||In.has(e))return e;let t=`${e}`,n=t.match(rm);if(n==null)return e;let o=n[0].length-1;if(t.indexOf(\"e-\")!=-1){let[r,i]=t.split(\"e\");return+`${ao(r)}e${i}`}return Pe(e,o)};function ro(e,t){return ao(Pe(ao(e/t))*t)}function wl(e,t){return ao(Kt(ao(e/t))*t)}function uc(e,t){return ao(Ft(ao(e/t))*t)}function Pe(e,t=0){if(fc(e))return e;let n=10**t,o=e*n*(1+Number.EPSILON);return tt(o)/n}var In=new Map;function cc(e){return((\"\"+e).split(\".\")[1]||\"\").length}function Pr(e,t,n,o){let r=[],i=o.map(cc);for(let s=t;s<n;s++){let u=nt(s),f=Pe(zo(e,s),u);for(let m=0;m<o.length;m++){let h=e==10?+`${o[m]}e${s}`:o[m]*f,g=(s>=0?0:u)+(s>=i[m]?0:i[m]),b=e==10?h:Pe(h,g);r.push(b),In.set(b,g)}}return r}var Tr={},ls=[],Wo=[null,null],Fn=Array.isArray,fc=Number.isInteger,lm=(e)=>e===void 0;function Lu(e){return typeof e==\"string\"}function Sl(e){let t=!1;if(e!=null){let n=e.constructor;t=n==null||n==Object}return t}function im(e){return e!=null&&typeof e==\"object\"}var sm=Object.getPrototypeOf(Uint8Array),dc=\"__proto__\";function Uo(e,t=Sl){let n;if(Fn(e)){let o=e.find((r)=>r!=null);if(Fn(o)||t(o)){n=Array(e.length);for(let r=0;r<e.length;r++)n[r]=Uo(e[r],t)}else n=e.slice()}else if(e instanceof sm)n=e.slice();else if(t(e)){n={};for(let o in e)if(o!=dc)n[o]=Uo(e[o],t)}else n=e;return n}function Ze(e){let t=arguments;for(let n=1;n<t.length;n++){let o=t[n];for(let r in o)if(r!=dc)if(Sl(e[r]))Ze(e[r],Uo(o[r]));else e[r]=Uo(o[r])}return e}var am=0,um=1,cm=2;function fm(e,t,n){for(let o=0,r,i=-1;o<t.length;o++){let s=t[o];if(s>i){r=s-1;while(r>=0&&e[r]==null)e[r--]=null;r=s+1;while(r<n&&e[r]==null)e[i=r++]=null}}}function dm(e,t){if(hm(e)){let s=e[0].slice();for(let u=1;u<e.length;u++)s.push(...e[u].slice(1));if(!gm(s[0]))s=mm(s);return s}let n=new Set;for(let s=0;s<e.length;s++){let f=e[s][0],m=f.length;for(let h=0;h<m;h++)n.add(f[h])}let o=[Array.from(n).sort((s,u)=>s-u)],r=o[0].length,i=new Map;for(let s=0;s<r;s++)i.set(o[0][s],s);for(let s=0;s<e.length;s++){let u=e[s],f=u[0];for(let m=1;m<u.length;m++){let h=u[m],g=Array(r).fill(void 0),b=t?t[s][m]:um,v=[];for(let k=0;k<h.length;k++){let P=h[k],C=i.get(f[k]);if(P===null){if(b!=am){if(g[C]=P,b==cm)v.push(C)}}else g[C]=P}fm(g,v,r),o.push(g)}}return o}var pm=typeof queueMicrotask>\"u\"?(e)=>Promise.resolve().then(e):queueMicrotask;function mm(e){let t=e[0],n=t.length,o=Array(n);for(let i=0;i<o.length;i++)o[i]=i;o.sort((i,s)=>t[i]-t[s]);let r=[];for(let i=0;i<e.length;i++){let s=e[i],u=Array(n);for(let f=0;f<n;f++)u[f]=s[o[f]];r.push(u)}return r}function hm(e){let t=e[0][0],n=t.length;for(let o=1;o<e.length;o++){let r=e[o][0];if(r.length!=n)return!1;if(r!=t){for(let i=0;i<n;i++)if(r[i]!=t[i])return!1}}return!0}function gm(e,t=100){let n=e.length;if(n<=1)return!0;let o=0,r=n-1;while(o<=r&&e[o]==null)o++;while(r>=o&&e[r]==null)r--;if(r<=o)return!0;let i=St(1,Ft((r-o+1)/t));for(let s=e[o],u=o+i;u<=r;u+=i){let f=e[u];if(f!=null){if(f<=s)return!1;s=f}}return!0}var pc=[\"January\",\"February\",\"March\",\"April\",\"May\",\"June\",\"July\",\"August\",\"September\",\"October\",\"November\",\"December\"],mc=[\"Sunday\",\"Monday\",\"Tuesday\",\"Wednesday\",\"Thursday\",\"Friday\",\"Saturday\"];function hc(e){return e.slice(0,3)}var ym=mc.map(hc),vm=pc.map(hc),bm={MMMM:pc,MMM:vm,WWWW:mc,WWW:ym};function Sr(e){return(e<10?\"0\":\"\")+e}function _m(e){return(e<10?\"00\":e<100?\"0\":\"\")+e}var wm={YYYY:(e)=>e.getFullYear(),YY:(e)=>(e.getFullYear()+\"\").slice(2),MMMM:(e,t)=>t.MMMM[e.getMonth()],MMM:(e,t)=>t.MMM[e.getMonth()],MM:(e)=>Sr(e.getMonth()+1),M:(e)=>e.getMonth()+1,DD:(e)=>Sr(e.getDate()),D:(e)=>e.getDate(),WWWW:(e,t)=>t.WWWW[e.getDay()],WWW:(e,t)=>t.WWW[e.getDay()],HH:(e)=>Sr(e.getHours()),H:(e)=>e.getHours(),h:(e)=>{let t=e.getHours();return t==0?12:t>12?t-12:t},AA:(e)=>e.getHours()>=12?\"PM\":\"AM\",aa:(e)=>e.getHours()>=12?\"pm\":\"am\",a:(e)=>e.getHours()>=12?\"p\":\"a\",mm:(e)=>Sr(e.getMinutes()),m:(e)=>e.getMinutes(),ss:(e)=>Sr(e.getSeconds()),s:(e)=>e.getSeconds(),fff:(e)=>_m(e.getMilliseconds())};function is(e,t){t=t||bm;let n=[],o=/\\{([a-z]+)\\}|[^{]+/gi,r;while(r=o.exec(e))n.push(r[0][0]==\"{\"?wm[r[1]]:r[0]);return(i)=>{let s=\"\";for(let u=0;u<n.length;u++)s+=typeof n[u]==\"string\"?n[u]:n[u](i,t);return s}}var Sm=new Intl.DateTimeFormat().resolvedOptions().timeZone;function km(e,t){let n;if(t==\"UTC\"||t==\"Etc/UTC\")n=new Date(+e+e.getTimezoneOffset()*60000);else if(t==Sm)n=e;else n=new Date(e.toLocaleString(\"en-US\",{timeZone:t})),n.setMilliseconds(e.getMilliseconds());return n}var gc=(e)=>e%1==0,vl=[1,2,2.5,5],xm=Pr(10,-32,0,vl),yc=Pr(10,0,32,vl),Tm=yc.filter(gc),lo=xm.concat(yc),ss=`\n`,vc=\"{YYYY}\",Du=ss+vc,bc=\"{M}/{D}\",kr=ss+bc,ml=kr+\"/{YY}\",_c=\"{aa}\",Pm=\"{h}:{mm}\",Bo=Pm+_c,Fu=ss+Bo,Iu=\":{ss}\",ve=null;function wc(e){let t=e*1000,n=t*60,o=n*60,r=o*24,i=r*30,s=r*365,f=(e==1?Pr(10,0,3,vl).filter(gc):Pr(10,-3,0,vl)).concat([t,t*5,t*10,t*15,t*30,n,n*5,n*10,n*15,n*30,o,o*2,o*3,o*4,o*6,o*8,o*12,r,r*2,r*3,r*4,r*5,r*6,r*7,r*8,r*9,r*10,r*15,i,i*2,i*3,i*4,i*6,s,s*2,s*5,s*10,s*25,s*50,s*100]),m=[[s,vc,ve,ve,ve,ve,ve,ve,1],[r*28,\"{MMM}\",Du,ve,ve,ve,ve,ve,1],[r,bc,Du,ve,ve,ve,ve,ve,1],[o,\"{h}\"+_c,ml,ve,kr,ve,ve,ve,1],[n,Bo,ml,ve,kr,ve,ve,ve,1],[t,Iu,ml+\" \"+Bo,ve,kr+\" \"+Bo,ve,Fu,ve,1],[e,Iu+\".{fff}\",ml+\" \"+Bo,ve,kr+\" \"+Bo,ve,Fu,ve,1]];function h(g){return(b,v,k,P,C,E)=>{let w=[],A=C>=s,x=C>=i&&C<s,X=g(k),F=Pe(X*e,3),ee=Gi(X.getFullYear(),A?0:X.getMonth(),x||A?1:X.getDate()),j=Pe(ee*e,3);if(x||A){let ne=x?C/i:0,W=A?C/s:0,R=F==j?F:Pe(Gi(ee.getFullYear()+W,ee.getMonth()+ne,1)*e,3),K=new Date(tt(R/e)),N=K.getFullYear(),Z=K.getMonth();for(let G=0;R<=P;G++){let ae=Gi(N+W*G,Z+ne*G,1),B=ae-g(Pe(ae*e,3));if(R=Pe((+ae+B)*e,3),R<=P)w.push(R)}}else{let ne=C>=r?r:C,W=Ft(k)-Ft(F),R=j+W+wl(F-j,ne);w.push(R);let K=g(R),N=K.getHours()+K.getMinutes()/n+K.getSeconds()/o,Z=C/o,G=b.axes[v]._space,ae=E/G;while(!0){if(R=Pe(R+C,e==1?0:3),R>P)break;if(Z>1){let B=Ft(Pe(N+Z,6))%24,ce=g(R).getHours()-B;if(ce>1)ce=-1;R-=ce*o,N=(N+Z)%24;let be=w[w.length-1];if(Pe((R-be)/C,3)*ae>=0.7)w.push(R)}else w.push(R)}}return w}}return[f,m,h]}var[Cm,Mm,Rm]=wc(1),[Em,Am,Om]=wc(0.001);Pr(2,-53,53,[1]);function Vu(e,t){return e.map((n)=>n.map((o,r)=>r==0||r==8||o==null?o:t(r==1||n[8]==0?o:n[1]+o)))}function Hu(e,t){return(n,o,r,i,s)=>{let u=t.find((k)=>s>=k[0])||t[t.length-1],f,m,h,g,b,v;return o.map((k)=>{let P=e(k),C=P.getFullYear(),E=P.getMonth(),w=P.getDate(),A=P.getHours(),x=P.getMinutes(),X=P.getSeconds(),F=C!=f&&u[2]||E!=m&&u[3]||w!=h&&u[4]||A!=g&&u[5]||x!=b&&u[6]||X!=v&&u[7]||u[1];return f=C,m=E,h=w,g=A,b=x,v=X,F(P)})}}function $m(e,t){let n=is(t);return(o,r,i,s,u)=>r.map((f)=>n(e(f)))}function Gi(e,t,n){return new Date(e,t,n)}function Bu(e,t){return t(e)}var Nm=\"{YYYY}-{MM}-{DD} {h}:{mm}{aa}\";function Gu(e,t){return(n,o,r,i)=>i==null?\"--\":t(e(o))}function Lm(e,t){let n=e.series[t];return n.width?n.stroke(e,t):n.points.width?n.points.stroke(e,t):null}function Dm(e,t){return e.series[t].fill(e,t)}var Fm={show:!0,live:!0,isolate:!1,mount:nm,markers:{show:!0,width:2,stroke:Lm,fill:Dm,dash:\"solid\"},idx:null,idxs:null,values:[]};function Im(e,t){let n=e.cursor.points,o=jt(),r=n.size(e,t);Le(o,\"width\",r),Le(o,\"height\",r);let i=r/-2;Le(o,\"marginLeft\",i),Le(o,\"marginTop\",i);let s=n.width(e,t,r);return s&&Le(o,\"borderWidth\",s),o}function Vm(e,t){let n=e.series[t].points;return n._fill||n._stroke}function Hm(e,t){let n=e.series[t].points;return n._stroke||n._fill}function Bm(e,t){return e.series[t].points.size}var zi=[0,0];function Gm(e,t,n){return zi[0]=t,zi[1]=n,zi}function hl(e,t,n,o=!0){return(r)=>{r.button==0&&(!o||r.target==t)&&n(r)}}function Wi(e,t,n,o=!0){return(r)=>{(!o||r.target==t)&&n(r)}}var zm={show:!0,x:!0,y:!0,lock:!1,move:Gm,points:{one:!1,show:Im,size:Bm,width:0,stroke:Hm,fill:Vm},bind:{mousedown:hl,mouseup:hl,click:hl,dblclick:hl,mousemove:Wi,mouseleave:Wi,mouseenter:Wi},drag:{setScale:!0,x:!0,y:!1,dist:0,uni:null,click:(e,t)=>{t.stopPropagation(),t.stopImmediatePropagation()},_x:!1,_y:!1},focus:{dist:(e,t,n,o,r)=>o-r,prox:-1,bias:0},hover:{skip:[void 0],prox:null,bias:0},left:-10,top:-10,idx:null,dataIdx:null,idxs:null,event:null},Sc={show:!0,stroke:\"rgba(0,0,0,0.07)\",width:2},as=Ze({},Sc,{filter:ac}),kc=Ze({},as,{size:10}),xc=Ze({},Sc,{show:!1}),us='12px system-ui, -apple-system, \"Segoe UI\", Roboto, \"Helvetica Neue\", Arial, \"Noto Sans\", sans-serif, \"Apple Color Emoji\", \"Segoe UI Emoji\", \"Segoe UI Symbol\", \"Noto Color Emoji\"',Tc=\"bold \"+us,Pc=1.5,zu={show:!0,scale:\"x\",stroke:\"#000\",space:50,gap:5,alignTo:1,size:50,labelGap:0,labelSize:30,labelFont:Tc,side:2,grid:as,ticks:kc,border:xc,font:us,lineGap:Pc,rotate:0},Wm=\"Value\",Um=\"Time\",Wu={show:!0,scale:\"x\",auto:!1,sorted:1,min:Te,max:-Te,idxs:[]};function qm(e,t,n,o,r){return t.map((i)=>i==null?\"\":rs(i))}function jm(e,t,n,o,r,i,s){let u=[],f=In.get(r)||0;n=s?n:Pe(wl(n,r),f);for(let m=n;m<=o;m=Pe(m+r,f))u.push(Object.is(m,-0)?0:m);return u}function Ji(e,t,n,o,r,i,s){let u=[],f=e.scales[e.axes[t].scale].log,m=f==10?wn:lc,h=Ft(m(n));if(r=zo(f,h),f==10)r=lo[on(r,lo)];let g=n,b=r*f;if(f==10)b=lo[on(b,lo)];do{if(u.push(g),g=g+r,f==10&&!In.has(g))g=Pe(g,In.get(r));if(g>=b){if(r=g,b=r*f,f==10)b=lo[on(b,lo)]}}while(g<=o);return u}function Km(e,t,n,o,r,i,s){let f=e.scales[e.axes[t].scale].asinh,m=o>f?Ji(e,t,St(f,n),o,r):[f],h=o>=0&&n<=0?[0]:[];return(n<-f?Ji(e,t,St(f,-o),-n,r):[f]).reverse().map((b)=>-b).concat(h,m)}var Cc=/./,Ym=/[12357]/,Jm=/[125]/,Uu=/1/,Zi=(e,t,n,o)=>e.map((r,i)=>t==4&&r==0||i%o==0&&n.test(r.toExponential()[r<0?1:0])?r:null);function Zm(e,t,n,o,r){let i=e.axes[n],s=i.scale,u=e.scales[s],f=e.valToPos,m=i._space,h=f(10,s),g=f(9,s)-h>=m?Cc:f(7,s)-h>=m?Ym:f(5,s)-h>=m?Jm:Uu;if(g==Uu){let b=nt(f(1,s)-h);if(b<m)return Zi(t.slice().reverse(),u.distr,g,Kt(m/b)).reverse()}return Zi(t,u.distr,g,1)}function Qm(e,t,n,o,r){let i=e.axes[n],{scale:s,_space:u}=i,f=e.valToPos,m=nt(f(1,s)-f(2,s));if(m<u)return Zi(t.slice().reverse(),3,Cc,Kt(u/m)).reverse();return t}function Xm(e,t,n,o){return o==null?\"--\":t==null?\"\":rs(t)}var qu={show:!0,scale:\"y\",stroke:\"#000\",space:30,gap:5,alignTo:1,size:50,labelGap:0,labelSize:30,labelFont:Tc,side:3,grid:as,ticks:kc,border:xc,font:us,lineGap:Pc,rotate:0};function eh(e,t){let n=3+(e||1)*2;return Pe(n*t,3)}function th(e,t){let{scale:n,idxs:o}=e.series[0],r=e._data[0],i=e.valToPos(r[o[0]],n,!0),s=e.valToPos(r[o[1]],n,!0),u=nt(s-i),f=e.series[t],m=u/(f.points.space*ge);return o[1]-o[0]<=m}var ju={scale:null,auto:!0,sorted:0,min:Te,max:-Te},Mc=(e,t,n,o,r)=>r,Ku={show:!0,auto:!0,sorted:0,gaps:Mc,alpha:1,facets:[Ze({},ju,{scale:\"x\"}),Ze({},ju,{scale:\"y\"})]},Yu={scale:\"y\",auto:!0,sorted:0,show:!0,spanGaps:!1,gaps:Mc,alpha:1,points:{show:th,filter:null},values:null,min:Te,max:-Te,idxs:[],path:null,clip:null};function nh(e,t,n,o,r){return n/10}var Rc={time:!0,auto:!0,distr:1,log:10,asinh:1,min:null,max:null,dir:1,ori:0},oh=Ze({},Rc,{time:!1,ori:1}),Ju={};function Ec(e,t){let n=Ju[e];if(!n){if(n={key:e,plots:[],sub(o){n.plots.push(o)},unsub(o){n.plots=n.plots.filter((r)=>r!=o)},pub(o,r,i,s,u,f,m){for(let h=0;h<n.plots.length;h++)n.plots[h]!=r&&n.plots[h].pub(o,r,i,s,u,f,m)}},e!=null)Ju[e]=n}return n}var qo=1,Qi=2;function uo(e,t,n){let o=e.mode,r=e.series[t],i=o==2?e._data[t]:e._data,{scales:s,bbox:u}=e,f=i[0],m=o==2?i[1]:i[t],h=o==2?s[r.facets[0].scale]:s[e.series[0].scale],g=o==2?s[r.facets[1].scale]:s[r.scale],{left:b,top:v,width:k,height:P}=u,{valToPosH:C,valToPosV:E}=e;return h.ori==0?n(r,f,m,h,g,C,E,b,v,k,P,xl,Ko,Pl,Oc,Nc):n(r,f,m,h,g,E,C,v,b,P,k,Tl,Yo,ds,$c,Lc)}function cs(e,t){let n=0,o=0,r=me(e.bands,ls);for(let i=0;i<r.length;i++){let s=r[i];if(s.series[0]==t)n=s.dir;else if(s.series[1]==t)if(s.dir==1)o|=1;else o|=2}return[n,o==1?-1:o==2?1:o==3?2:0]}function rh(e,t,n,o,r){let i=e.mode,s=e.series[t],u=i==2?s.facets[1].scale:s.scale,f=e.scales[u];return r==-1?f.min:r==1?f.max:f.distr==3?f.dir==1?f.min:f.max:0}function Sn(e,t,n,o,r,i){return uo(e,t,(s,u,f,m,h,g,b,v,k,P,C)=>{let E=s.pxRound,w=m.dir*(m.ori==0?1:-1),A=m.ori==0?Ko:Yo,x,X;if(w==1)x=n,X=o;else x=o,X=n;let F=E(g(u[x],m,P,v)),ee=E(b(f[x],h,C,k)),j=E(g(u[X],m,P,v)),ne=E(b(i==1?h.max:h.min,h,C,k)),W=new Path2D(r);return A(W,j,ne),A(W,F,ne),A(W,F,ee),W})}function kl(e,t,n,o,r,i){let s=null;if(e.length>0){s=new Path2D;let u=t==0?Pl:ds,f=n;for(let g=0;g<e.length;g++){let b=e[g];if(b[1]>b[0]){let v=b[0]-f;v>0&&u(s,f,o,v,o+i),f=b[1]}}let m=n+r-f,h=10;m>0&&u(s,f,o-h/2,m,o+i+h)}return s}function lh(e,t,n){let o=e[e.length-1];if(o&&o[0]==t)o[1]=n;else e.push([t,n])}function fs(e,t,n,o,r,i,s){let u=[],f=e.length;for(let m=r==1?n:o;m>=n&&m<=o;m+=r)if(t[m]===null){let g=m,b=m;if(r==1)while(++m<=o&&t[m]===null)b=m;else while(--m>=n&&t[m]===null)b=m;let v=i(e[g]),k=b==g?v:i(e[b]),P=g-r;v=s<=0&&P>=0&&P<f?i(e[P]):v;let E=b+r;if(k=s>=0&&E>=0&&E<f?i(e[E]):k,k>=v)u.push([v,k])}return u}function Zu(e){return e==0?sc:e==1?tt:(t)=>ro(t,e)}function Ac(e){let t=e==0?xl:Tl,n=e==0?(r,i,s,u,f,m)=>{r.arcTo(i,s,u,f,m)}:(r,i,s,u,f,m)=>{r.arcTo(s,i,f,u,m)},o=e==0?(r,i,s,u,f)=>{r.rect(i,s,u,f)}:(r,i,s,u,f)=>{r.rect(s,i,f,u)};return(r,i,s,u,f,m=0,h=0)=>{if(m==0&&h==0)o(r,i,s,u,f);else m=rn(m,u/2,f/2),h=rn(h,u/2,f/2),t(r,i+m,s),n(r,i+u,s,i+u,s+f,m),n(r,i+u,s+f,i,s+f,h),n(r,i,s+f,i,s,h),n(r,i,s,i+u,s,m),r.closePath()}}var xl=(e,t,n)=>{e.moveTo(t,n)},Tl=(e,t,n)=>{e.moveTo(n,t)},Ko=(e,t,n)=>{e.lineTo(t,n)},Yo=(e,t,n)=>{e.lineTo(n,t)},Pl=Ac(0),ds=Ac(1),Oc=(e,t,n,o,r,i)=>{e.arc(t,n,o,r,i)},$c=(e,t,n,o,r,i)=>{e.arc(n,t,o,r,i)},Nc=(e,t,n,o,r,i,s)=>{e.bezierCurveTo(t,n,o,r,i,s)},Lc=(e,t,n,o,r,i,s)=>{e.bezierCurveTo(n,t,r,o,s,i)};function Dc(e){return(t,n,o,r,i)=>uo(t,n,(s,u,f,m,h,g,b,v,k,P,C)=>{let{pxRound:E,points:w}=s,A,x;if(m.ori==0)A=xl,x=Oc;else A=Tl,x=$c;let X=Pe(w.width*ge,3),F=(w.size-w.width)/2*ge,ee=Pe(F*2,3),j=new Path2D,ne=new Path2D,{left:W,top:R,width:K,height:N}=t.bbox;Pl(ne,W-ee,R-ee,K+ee*2,N+ee*2);let Z=(G)=>{if(f[G]!=null){let ae=E(g(u[G],m,P,v)),B=E(b(f[G],h,C,k));A(j,ae+F,B),x(j,ae,B,F,0,gl*2)}};if(i)i.forEach(Z);else for(let G=o;G<=r;G++)Z(G);return{stroke:X>0?j:null,fill:j,clip:ne,flags:qo|Qi}})}function Fc(e){return(t,n,o,r,i,s)=>{if(o!=r){if(i!=o&&s!=o)e(t,n,o);if(i!=r&&s!=r)e(t,n,r);e(t,n,s)}}}var ih=Fc(Ko),sh=Fc(Yo);function Ic(e){let t=me(e?.alignGaps,0);return(n,o,r,i)=>uo(n,o,(s,u,f,m,h,g,b,v,k,P,C)=>{[r,i]=bl(f,r,i);let E=s.pxRound,w=(N)=>E(g(N,m,P,v)),A=(N)=>E(b(N,h,C,k)),x,X;if(m.ori==0)x=Ko,X=ih;else x=Yo,X=sh;let F=m.dir*(m.ori==0?1:-1),ee={stroke:new Path2D,fill:null,clip:null,band:null,gaps:null,flags:qo},j=ee.stroke,ne=!1;if(i-r>=P*4){let N=(V)=>n.posToVal(V,m.key,!0),Z=null,G=null,ae,B,xt,De=w(u[F==1?r:i]),ce=w(u[r]),be=w(u[i]),oe=N(F==1?ce+1:be-1);for(let V=F==1?r:i;V>=r&&V<=i;V+=F){let Qe=u[V],Fe=(F==1?Qe<oe:Qe>oe)?De:w(Qe),ye=f[V];if(Fe==De){if(ye!=null){if(B=ye,Z==null)x(j,Fe,A(B)),ae=Z=G=B;else if(B<Z)Z=B;else if(B>G)G=B}else if(ye===null)ne=!0}else{if(Z!=null)X(j,De,A(Z),A(G),A(ae),A(B));if(ye!=null)B=ye,x(j,Fe,A(B)),Z=G=ae=B;else if(Z=G=null,ye===null)ne=!0;De=Fe,oe=N(De+F)}}if(Z!=null&&Z!=G&&xt!=De)X(j,De,A(Z),A(G),A(ae),A(B))}else for(let N=F==1?r:i;N>=r&&N<=i;N+=F){let Z=f[N];if(Z===null)ne=!0;else if(Z!=null)x(j,w(u[N]),A(Z))}let[R,K]=cs(n,o);if(s.fill!=null||R!=0){let N=ee.fill=new Path2D(j),Z=s.fillTo(n,o,s.min,s.max,R),G=A(Z),ae=w(u[r]),B=w(u[i]);if(F==-1)[B,ae]=[ae,B];x(N,B,G),x(N,ae,G)}if(!s.spanGaps){let N=[];ne&&N.push(...fs(u,f,r,i,F,w,t)),ee.gaps=N=s.gaps(n,o,r,i,N),ee.clip=kl(N,m.ori,v,k,P,C)}if(K!=0)ee.band=K==2?[Sn(n,o,r,i,j,-1),Sn(n,o,r,i,j,1)]:Sn(n,o,r,i,j,K);return ee})}function ah(e){let t=me(e.align,1),n=me(e.ascDesc,!1),o=me(e.alignGaps,0),r=me(e.extend,!1);return(i,s,u,f)=>uo(i,s,(m,h,g,b,v,k,P,C,E,w,A)=>{[u,f]=bl(g,u,f);let x=m.pxRound,{left:X,width:F}=i.bbox,ee=(ce)=>x(k(ce,b,w,C)),j=(ce)=>x(P(ce,v,A,E)),ne=b.ori==0?Ko:Yo,W={stroke:new Path2D,fill:null,clip:null,band:null,gaps:null,flags:qo},R=W.stroke,K=b.dir*(b.ori==0?1:-1),N=j(g[K==1?u:f]),Z=ee(h[K==1?u:f]),G=Z,ae=Z;if(r&&t==-1)ae=X,ne(R,ae,N);ne(R,Z,N);for(let ce=K==1?u:f;ce>=u&&ce<=f;ce+=K){let be=g[ce];if(be==null)continue;let oe=ee(h[ce]),V=j(be);if(t==1)ne(R,oe,N);else ne(R,G,V);ne(R,oe,V),N=V,G=oe}let B=G;if(r&&t==1)B=X+F,ne(R,B,N);let[xt,De]=cs(i,s);if(m.fill!=null||xt!=0){let ce=W.fill=new Path2D(R),be=m.fillTo(i,s,m.min,m.max,xt),oe=j(be);ne(ce,B,oe),ne(ce,ae,oe)}if(!m.spanGaps){let ce=[];ce.push(...fs(h,g,u,f,K,ee,o));let be=m.width*ge/2,oe=n||t==1?be:-be,V=n||t==-1?-be:be;ce.forEach((Qe)=>{Qe[0]+=oe,Qe[1]+=V}),W.gaps=ce=m.gaps(i,s,u,f,ce),W.clip=kl(ce,b.ori,C,E,w,A)}if(De!=0)W.band=De==2?[Sn(i,s,u,f,R,-1),Sn(i,s,u,f,R,1)]:Sn(i,s,u,f,R,De);return W})}function Qu(e,t,n,o,r,i,s=Te){if(e.length>1){let u=null;for(let f=0,m=1/0;f<e.length;f++)if(t[f]!==void 0){if(u!=null){let h=nt(e[f]-e[u]);if(h<m)m=h,s=nt(n(e[f],o,r,i)-n(e[u],o,r,i))}u=f}}return s}function uh(e){e=e||Tr;let t=me(e.size,[0.6,Te,1]),n=e.align||0,o=e.gap||0,r=e.radius;r=r==null?[0,0]:typeof r==\"number\"?[r,0]:r;let i=se(r),s=1-t[0],u=me(t[1],Te),f=me(t[2],1),m=me(e.disp,Tr),h=me(e.each,(v)=>{}),{fill:g,stroke:b}=m;return(v,k,P,C)=>uo(v,k,(E,w,A,x,X,F,ee,j,ne,W,R)=>{let K=E.pxRound,N=n,Z=o*ge,G=u*ge,ae=f*ge,B,xt;if(x.ori==0)[B,xt]=i(v,k);else[xt,B]=i(v,k);let De=x.dir*(x.ori==0?1:-1),ce=x.ori==0?Pl:ds,be=x.ori==0?h:(D,Ce,Xe,mo,zn,sn,Wn)=>{h(D,Ce,Xe,zn,mo,Wn,sn)},oe=me(v.bands,ls).find((D)=>D.series[0]==k),V=oe!=null?oe.dir:0,Qe=E.fillTo(v,k,E.min,E.max,V),ht=K(ee(Qe,X,R,ne)),Fe,ye,Jt,Et=W,He=K(E.width*ge),ln=!1,gn=null,Vt=null,kn=null,co=null;if(g!=null&&(He==0||b!=null)){if(ln=!0,gn=g.values(v,k,P,C),Vt=new Map,new Set(gn).forEach((D)=>{if(D!=null)Vt.set(D,new Path2D)}),He>0)kn=b.values(v,k,P,C),co=new Map,new Set(kn).forEach((D)=>{if(D!=null)co.set(D,new Path2D)})}let{x0:fo,size:Zo}=m;if(fo!=null&&Zo!=null){if(N=1,w=fo.values(v,k,P,C),fo.unit==2)w=w.map((Xe)=>v.posToVal(j+Xe*W,x.key,!0));let D=Zo.values(v,k,P,C);if(Zo.unit==2)ye=D[0]*W;else ye=F(D[0],x,W,j)-F(0,x,W,j);Et=Qu(w,A,F,x,W,j,Et),Jt=Et-ye+Z}else Et=Qu(w,A,F,x,W,j,Et),Jt=Et*s+Z,ye=Et-Jt;if(Jt<1)Jt=0;if(He>=ye/2)He=0;if(Jt<5)K=sc;let Er=Jt>0,Bn=Et-Jt-(Er?He:0);ye=K(Yi(Bn,ae,G)),Fe=(N==0?ye/2:N==De?0:ye)-N*De*((N==0?Z/2:0)+(Er?He/2:0));let gt={stroke:null,fill:null,clip:null,band:null,gaps:null,flags:0},po=ln?null:new Path2D,yn=null;if(oe!=null)yn=v.data[oe.series[1]];else{let{y0:D,y1:Ce}=m;if(D!=null&&Ce!=null)A=Ce.values(v,k,P,C),yn=D.values(v,k,P,C)}let Gn=B*ye,te=xt*ye;for(let D=De==1?P:C;D>=P&&D<=C;D+=De){let Ce=A[D];if(Ce==null)continue;if(yn!=null){let Tt=yn[D]??0;if(Ce-Tt==0)continue;ht=ee(Tt,X,R,ne)}let Xe=x.distr!=2||m!=null?w[D]:D,mo=F(Xe,x,W,j),zn=ee(me(Ce,Qe),X,R,ne),sn=K(mo-Fe),Wn=K(St(zn,ht)),At=K(rn(zn,ht)),Ht=Wn-At;if(Ce!=null){let Tt=Ce<0?te:Gn,Zt=Ce<0?Gn:te;if(ln){if(He>0&&kn[D]!=null)ce(co.get(kn[D]),sn,At+Ft(He/2),ye,St(0,Ht-He),Tt,Zt);if(gn[D]!=null)ce(Vt.get(gn[D]),sn,At+Ft(He/2),ye,St(0,Ht-He),Tt,Zt)}else ce(po,sn,At+Ft(He/2),ye,St(0,Ht-He),Tt,Zt);be(v,k,D,sn-He/2,At,ye+He,Ht)}}if(He>0)gt.stroke=ln?co:po;else if(!ln)gt._fill=E.width==0?E._fill:E._stroke??E._fill,gt.width=0;return gt.fill=ln?Vt:po,gt})}function ch(e,t){let n=me(t?.alignGaps,0);return(o,r,i,s)=>uo(o,r,(u,f,m,h,g,b,v,k,P,C,E)=>{[i,s]=bl(m,i,s);let w=u.pxRound,A=(B)=>w(b(B,h,C,k)),x=(B)=>w(v(B,g,E,P)),X,F,ee;if(h.ori==0)X=xl,ee=Ko,F=Nc;else X=Tl,ee=Yo,F=Lc;let j=h.dir*(h.ori==0?1:-1),ne=A(f[j==1?i:s]),W=ne,R=[],K=[];for(let B=j==1?i:s;B>=i&&B<=s;B+=j)if(m[B]!=null){let De=f[B],ce=A(De);R.push(W=ce),K.push(x(m[B]))}let N={stroke:e(R,K,X,ee,F,w),fill:null,clip:null,band:null,gaps:null,flags:qo},Z=N.stroke,[G,ae]=cs(o,r);if(u.fill!=null||G!=0){let B=N.fill=new Path2D(Z),xt=u.fillTo(o,r,u.min,u.max,G),De=x(xt);ee(B,W,De),ee(B,ne,De)}if(!u.spanGaps){let B=[];B.push(...fs(f,m,i,s,j,A,n)),N.gaps=B=u.gaps(o,r,i,s,B),N.clip=kl(B,h.ori,k,P,C,E)}if(ae!=0)N.band=ae==2?[Sn(o,r,i,s,Z,-1),Sn(o,r,i,s,Z,1)]:Sn(o,r,i,s,Z,ae);return N})}function fh(e){return ch(dh,e)}function dh(e,t,n,o,r,i){let s=e.length;if(s<2)return null;let u=new Path2D;if(n(u,e[0],t[0]),s==2)o(u,e[1],t[1]);else{let f=Array(s),m=Array(s-1),h=Array(s-1),g=Array(s-1);for(let b=0;b<s-1;b++)h[b]=t[b+1]-t[b],g[b]=e[b+1]-e[b],m[b]=h[b]/g[b];f[0]=m[0];for(let b=1;b<s-1;b++)if(m[b]===0||m[b-1]===0||m[b-1]>0!==m[b]>0)f[b]=0;else if(f[b]=3*(g[b-1]+g[b])/((2*g[b]+g[b-1])/m[b-1]+(g[b]+2*g[b-1])/m[b]),!isFinite(f[b]))f[b]=0;f[s-1]=m[s-2];for(let b=0;b<s-1;b++)r(u,e[b]+g[b]/3,t[b]+f[b]*g[b]/3,e[b+1]-g[b]/3,t[b+1]-f[b+1]*g[b]/3,e[b+1],t[b+1])}return u}var Xi=new Set;function Xu(){for(let e of Xi)e.syncRect(!0)}if(jo)so(\"resize\",Go,Xu),so(\"scroll\",Go,Xu,!0),so(\"dppxchange\",Go,()=>{pt.pxRatio=ge});var ph=Ic(),mh=Dc();function ec(e,t,n,o){return(o?[e[0],e[1]].concat(e.slice(2)):[e[0]].concat(e.slice(1))).map((i,s)=>es(i,s,t,n))}function hh(e,t){return e.map((n,o)=>o==0?{}:Ze({},t,n))}function es(e,t,n,o){return Ze({},t==0?n:o,e)}function Vc(e,t,n){return t==null?Wo:[t,n]}var gh=Vc;function yh(e,t,n){return t==null?Wo:yl(t,n,os,!0)}function Hc(e,t,n,o){return t==null?Wo:_l(t,n,e.scales[o].log,!1)}var vh=Hc;function Bc(e,t,n,o){return t==null?Wo:ns(t,n,e.scales[o].log,!1)}var bh=Bc;function _h(e,t,n,o,r){let i=St(Ou(e),Ou(t)),s=t-e,u=on(r/o*s,n);do{let f=n[u],m=o*f/s;if(m>=r&&i+(f<5?In.get(f):0)<=17)return[f,m]}while(++u<n.length);return[0,0]}function tc(e){let t,n;return e=e.replace(/(\\d+)px/,(o,r)=>(t=tt((n=+r)*ge))+\"px\"),[e,t,n]}function wh(e){if(e.show)[e.font,e.labelFont].forEach((t)=>{let n=Pe(t[2]*ge,1);t[0]=t[0].replace(/[0-9.]+px/,n+\"px\"),t[1]=n})}function pt(e,t,n){let o={mode:me(e.mode,1)},r=o.mode;function i(a,c,d,p){let y=c.valToPct(a);return p+d*(c.dir==-1?1-y:y)}function s(a,c,d,p){let y=c.valToPct(a);return p+d*(c.dir==-1?y:1-y)}function u(a,c,d,p){return c.ori==0?i(a,c,d,p):s(a,c,d,p)}o.valToPosH=i,o.valToPosV=s;let f=!1;o.status=0;let m=o.root=jt(\"uplot\");if(e.id!=null)m.id=e.id;if(Dt(m,e.class),e.title){let a=jt($p,m);a.textContent=e.title}let h=nn(\"canvas\"),g=o.ctx=h.getContext(\"2d\"),b=jt(Np,m);so(\"click\",b,(a)=>{if(a.target===k)(Ee!=To||Ie!=Po)&&ft.click(o,a)},!0);let v=o.under=jt(Lp,b);b.appendChild(h);let k=o.over=jt(Dp,b);e=Uo(e);let P=+me(e.pxAlign,1),C=Zu(P);(e.plugins||[]).forEach((a)=>{if(a.opts)e=a.opts(o,e)||e});let E=e.ms||0.001,w=o.series=r==1?ec(e.series||[],Wu,Yu,!1):hh(e.series||[null],Ku),A=o.axes=ec(e.axes||[],zu,qu,!0),x=o.scales={},X=o.bands=e.bands||[];X.forEach((a)=>{a.fill=se(a.fill||null),a.dir=me(a.dir,-1)});let F=r==2?w[1].facets[0].scale:w[0].scale,ee={axes:zf,series:If},j=(e.drawOrder||[\"axes\",\"series\"]).map((a)=>ee[a]);function ne(a){let c=a.distr==3?(d)=>wn(d>0?d:a.clamp(o,d,a.min,a.max,a.key)):a.distr==4?(d)=>Bi(d,a.asinh):a.distr==100?(d)=>a.fwd(d):(d)=>d;return(d)=>{let p=c(d),{_min:y,_max:_}=a,S=_-y;return(p-y)/S}}function W(a){let c=x[a];if(c==null){let d=(e.scales||Tr)[a]||Tr;if(d.from!=null){W(d.from);let p=Ze({},x[d.from],d,{key:a});p.valToPct=ne(p),x[a]=p}else{c=x[a]=Ze({},a==F?Rc:oh,d),c.key=a;let p=c.time,y=c.range,_=Fn(y);if(a!=F||r==2&&!p){if(_&&(y[0]==null||y[1]==null))y={min:y[0]==null?Ru:{mode:1,hard:y[0],soft:y[0]},max:y[1]==null?Ru:{mode:1,hard:y[1],soft:y[1]}},_=!1;if(!_&&Sl(y)){let S=y;y=(T,M,O)=>M==null?Wo:yl(M,O,S)}}c.range=se(y||(p?gh:a==F?c.distr==3?vh:c.distr==4?bh:Vc:c.distr==3?Hc:c.distr==4?Bc:yh)),c.auto=se(_?!1:c.auto),c.clamp=se(c.clamp||nh),c._min=c._max=null,c.valToPct=ne(c)}}}if(W(\"x\"),W(\"y\"),r==1)w.forEach((a)=>{W(a.scale)});A.forEach((a)=>{W(a.scale)});for(let a in e.scales)W(a);let R=x[F],K=R.distr,N,Z;if(R.ori==0)Dt(m,Ap),N=i,Z=s;else Dt(m,Op),N=s,Z=i;let G={};for(let a in x){let c=x[a];if(c.min!=null||c.max!=null)G[a]={min:c.min,max:c.max},c.min=c.max=null}let ae=e.tzDate||((a)=>new Date(tt(a/E))),B=e.fmtDate||is,xt=E==1?Rm(ae):Om(ae),De=Hu(ae,Vu(E==1?Mm:Am,B)),ce=Gu(ae,Bu(Nm,B)),be=[],oe=o.legend=Ze({},Fm,e.legend),V=o.cursor=Ze({},zm,{drag:{y:r==2}},e.cursor),Qe=oe.show,ht=V.show,Fe=oe.markers;oe.idxs=be,Fe.width=se(Fe.width),Fe.dash=se(Fe.dash),Fe.stroke=se(Fe.stroke),Fe.fill=se(Fe.fill);let ye,Jt,Et,He=[],ln=[],gn,Vt=!1,kn={};if(oe.live){let a=w[1]?w[1].values:null;Vt=a!=null,gn=Vt?a(o,1,0):{_:0};for(let c in gn)kn[c]=\"--\"}if(Qe)if(ye=nn(\"table\",Gp,m),Et=nn(\"tbody\",null,ye),oe.mount(o,ye),Vt){Jt=nn(\"thead\",null,ye,Et);let a=nn(\"tr\",null,Jt);nn(\"th\",null,a);for(var co in gn)nn(\"th\",Su,a).textContent=co}else Dt(ye,Wp),oe.live&&Dt(ye,zp);let fo={show:!0},Zo={show:!1};function Er(a,c){if(c==0&&(Vt||!oe.live||r==2))return Wo;let d=[],p=nn(\"tr\",Up,Et,Et.childNodes[c]);if(Dt(p,a.class),!a.show)Dt(p,io);let y=nn(\"th\",null,p);if(Fe.show){let T=jt(qp,y);if(c>0){let M=Fe.width(o,c);if(M)T.style.border=M+\"px \"+Fe.dash(o,c)+\" \"+Fe.stroke(o,c);T.style.background=Fe.fill(o,c)}}let _=jt(Su,y);if(a.label instanceof HTMLElement)_.appendChild(a.label);else _.textContent=a.label;if(c>0){if(!Fe.show)_.style.color=a.width>0?Fe.stroke(o,c):Fe.fill(o,c);if(gt(\"click\",y,(T)=>{if(V._lock)return;qn(T);let M=w.indexOf(a);if((T.ctrlKey||T.metaKey)!=oe.isolate){let O=w.some((L,I)=>I>0&&I!=M&&L.show);w.forEach((L,I)=>{I>0&&un(I,O?I==M?fo:Zo:fo,!0,je.setSeries)})}else un(M,{show:!a.show},!0,je.setSeries)},!1),go)gt(\"mouseenter\",y,(T)=>{if(V._lock)return;qn(T),un(w.indexOf(a),Mo,!0,je.setSeries)},!1)}for(var S in gn){let T=nn(\"td\",jp,p);T.textContent=\"--\",d.push(T)}return[p,d]}let Bn=new Map;function gt(a,c,d,p=!0){let y=Bn.get(c)||{},_=V.bind[a](o,c,d,p);if(_)so(a,c,y[a]=_),Bn.set(c,y)}function po(a,c,d){let p=Bn.get(c)||{};for(let y in p)if(a==null||y==a)Ki(y,c,p[y]),delete p[y];if(a==null)Bn.delete(c)}let yn=0,Gn=0,te=0,D=0,Ce=0,Xe=0,mo=Ce,zn=Xe,sn=te,Wn=D,At=0,Ht=0,Tt=0,Zt=0;o.bbox={};let Ll=!1,Ar=!1,ho=!1,Un=!1,Or=!1,Bt=!1;function Dl(a,c,d){if(d||(a!=o.width||c!=o.height))Ms(a,c);wo(!1),ho=!0,Ar=!0,So()}function Ms(a,c){o.width=yn=te=a,o.height=Gn=D=c,Ce=Xe=0,Af(),Of();let d=o.bbox;At=d.left=ro(Ce*ge,0.5),Ht=d.top=ro(Xe*ge,0.5),Tt=d.width=ro(te*ge,0.5),Zt=d.height=ro(D*ge,0.5)}let Mf=3;function Rf(){let a=!1,c=0;while(!a){c++;let d=Bf(c),p=Gf(c);if(a=c==Mf||d&&p,!a)Ms(o.width,o.height),Ar=!0}}function Ef({width:a,height:c}){Dl(a,c)}o.setSize=Ef;function Af(){let a=!1,c=!1,d=!1,p=!1;A.forEach((y,_)=>{if(y.show&&y._show){let{side:S,_size:T}=y,M=S%2,O=y.label!=null?y.labelSize:0,L=T+O;if(L>0)if(M)if(te-=L,S==3)Ce+=L,p=!0;else d=!0;else if(D-=L,S==0)Xe+=L,a=!0;else c=!0}}),jn[0]=a,jn[1]=d,jn[2]=c,jn[3]=p,te-=xn[1]+xn[3],Ce+=xn[3],D-=xn[2]+xn[0],Xe+=xn[0]}function Of(){let a=Ce+te,c=Xe+D,d=Ce,p=Xe;function y(_,S){switch(_){case 1:return a+=S,a-S;case 2:return c+=S,c-S;case 3:return d-=S,d+S;case 0:return p-=S,p+S}}A.forEach((_,S)=>{if(_.show&&_._show){let T=_.side;if(_._pos=y(T,_._size),_.label!=null)_._lpos=y(T,_.labelSize)}})}if(V.dataIdx==null){let a=V.hover,c=a.skip=new Set(a.skip??[]);c.add(void 0);let d=a.prox=se(a.prox),p=a.bias??=0;V.dataIdx=(y,_,S,T)=>{if(_==0)return S;let M=S,O=d(y,_,S,T)??Te,L=O>=0&&O<Te,I=R.ori==0?te:D,Q=V.left,he=t[0],fe=t[_];if(c.has(fe[S])){M=null;let re=null,Y=null,H;if(p==0||p==-1){H=S;while(re==null&&H-- >0)if(!c.has(fe[H]))re=H}if(p==0||p==1){H=S;while(Y==null&&H++<fe.length)if(!c.has(fe[H]))Y=H}if(re!=null||Y!=null)if(L){let Oe=re==null?-1/0:N(he[re],R,I,0),Ge=Y==null?1/0:N(he[Y],R,I,0),at=Q-Oe,_e=Ge-Q;if(at<=_e){if(at<=O)M=re}else if(_e<=O)M=Y}else M=Y==null?re:re==null?Y:S-re<=Y-S?re:Y}else if(L){if(nt(Q-N(he[S],R,I,0))>O)M=null}return M}}let qn=(a)=>{V.event=a};V.idxs=be,V._lock=!1;let mt=V.points;mt.show=se(mt.show),mt.size=se(mt.size),mt.stroke=se(mt.stroke),mt.width=se(mt.width),mt.fill=se(mt.fill);let an=o.focus=Ze({},e.focus||{alpha:0.3},V.focus),go=an.prox>=0,yo=go&&mt.one,Gt=[],vo=[],bo=[];function Rs(a,c){let d=mt.show(o,c);if(d instanceof HTMLElement)return Dt(d,Bp),Dt(d,a.class),mn(d,-10,-10,te,D),k.insertBefore(d,Gt[c]),d}function Es(a,c){if(r==1||c>0){let d=r==1&&x[a.scale].time,p=a.value;a.value=d?Lu(p)?Gu(ae,Bu(p,B)):p||ce:p||Xm,a.label=a.label||(d?Um:Wm)}if(yo||c>0){a.width=a.width==null?1:a.width,a.paths=a.paths||ph||om,a.fillTo=se(a.fillTo||rh),a.pxAlign=+me(a.pxAlign,P),a.pxRound=Zu(a.pxAlign),a.stroke=se(a.stroke||null),a.fill=se(a.fill||null),a._stroke=a._fill=a._paths=a._focus=null;let d=eh(St(1,a.width),1),p=a.points=Ze({},{size:d,width:St(1,d*0.2),stroke:a.stroke,space:d*2,paths:mh,_stroke:null,_fill:null},a.points);p.show=se(p.show),p.filter=se(p.filter),p.fill=se(p.fill),p.stroke=se(p.stroke),p.paths=se(p.paths),p.pxAlign=a.pxAlign}if(Qe){let d=Er(a,c);He.splice(c,0,d[0]),ln.splice(c,0,d[1]),oe.values.push(null)}if(ht){be.splice(c,0,null);let d=null;if(yo){if(c==0)d=Rs(a,c)}else if(c>0)d=Rs(a,c);Gt.splice(c,0,d),vo.splice(c,0,0),bo.splice(c,0,0)}st(\"addSeries\",c)}function $f(a,c){c=c==null?w.length:c,a=r==1?es(a,c,Wu,Yu):es(a,c,{},Ku),w.splice(c,0,a),Es(w[c],c)}o.addSeries=$f;function Nf(a){if(w.splice(a,1),Qe){oe.values.splice(a,1),ln.splice(a,1);let c=He.splice(a,1)[0];po(null,c.firstChild),c.remove()}if(ht)be.splice(a,1),Gt.splice(a,1)[0].remove(),vo.splice(a,1),bo.splice(a,1);st(\"delSeries\",a)}o.delSeries=Nf;let jn=[!1,!1,!1,!1];function Lf(a,c){if(a._show=a.show,a.show){let d=a.side%2,p=x[a.scale];if(p==null)a.scale=d?w[1].scale:F,p=x[a.scale];let y=p.time;if(a.size=se(a.size),a.space=se(a.space),a.rotate=se(a.rotate),Fn(a.incrs))a.incrs.forEach((S)=>{!In.has(S)&&In.set(S,cc(S))});a.incrs=se(a.incrs||(p.distr==2?Tm:y?E==1?Cm:Em:lo)),a.splits=se(a.splits||(y&&p.distr==1?xt:p.distr==3?Ji:p.distr==4?Km:jm)),a.stroke=se(a.stroke),a.grid.stroke=se(a.grid.stroke),a.ticks.stroke=se(a.ticks.stroke),a.border.stroke=se(a.border.stroke);let _=a.values;if(a.values=Fn(_)&&!Fn(_[0])?se(_):y?Fn(_)?Hu(ae,Vu(_,B)):Lu(_)?$m(ae,_):_||De:_||qm,a.filter=se(a.filter||(p.distr>=3&&p.log==10?Zm:p.distr==3&&p.log==2?Qm:ac)),a.font=tc(a.font),a.labelFont=tc(a.labelFont),a._size=a.size(o,null,c,0),a._space=a._rotate=a._incrs=a._found=a._splits=a._values=null,a._size>0)jn[c]=!0,a._el=jt(Fp,b)}}function Qo(a,c,d,p){let[y,_,S,T]=d,M=c%2,O=0;if(M==0&&(T||_))O=c==0&&!y||c==2&&!S?tt(zu.size/3):0;if(M==1&&(y||S))O=c==1&&!_||c==3&&!T?tt(qu.size/2):0;return O}let As=o.padding=(e.padding||[Qo,Qo,Qo,Qo]).map((a)=>se(me(a,Qo))),xn=o._padding=As.map((a,c)=>a(o,c,jn,0)),ct,ot=null,rt=null,$r=r==1?w[0].idxs:null,Qt=null,Xo=!1;function Os(a,c){if(t=a==null?[]:a,o.data=o._data=t,r==2){ct=0;for(let d=1;d<w.length;d++)ct+=t[d][0].length}else{if(t.length==0)o.data=o._data=t=[[]];Qt=t[0],ct=Qt.length;let d=t;if(K==2){d=t.slice();let p=d[0]=Array(ct);for(let y=0;y<ct;y++)p[y]=y}o._data=t=d}if(wo(!0),st(\"setData\"),K==2)ho=!0;if(c!==!1){let d=R;if(d.auto(o,Xo))Fl();else Pn(F,d.min,d.max);Un=Un||V.left>=0,Bt=!0,So()}}o.setData=Os;function Fl(){Xo=!0;let a,c;if(r==1)if(ct>0){if(ot=$r[0]=0,rt=$r[1]=ct-1,a=t[0][ot],c=t[0][rt],K==2)a=ot,c=rt;else if(a==c)if(K==3)[a,c]=_l(a,a,R.log,!1);else if(K==4)[a,c]=ns(a,a,R.log,!1);else if(R.time)c=a+tt(86400/E);else[a,c]=yl(a,c,os,!0)}else ot=$r[0]=a=null,rt=$r[1]=c=null;Pn(F,a,c)}let Nr,_o,Il,Vl,Hl,Bl,Gl,zl,Wl,Pt;function $s(a,c,d,p,y,_){if(a??=ku,d??=ls,p??=\"butt\",y??=ku,_??=\"round\",a!=Nr)g.strokeStyle=Nr=a;if(y!=_o)g.fillStyle=_o=y;if(c!=Il)g.lineWidth=Il=c;if(_!=Hl)g.lineJoin=Hl=_;if(p!=Bl)g.lineCap=Bl=p;if(d!=Vl)g.setLineDash(Vl=d)}function Ns(a,c,d,p){if(c!=_o)g.fillStyle=_o=c;if(a!=Gl)g.font=Gl=a;if(d!=zl)g.textAlign=zl=d;if(p!=Wl)g.textBaseline=Wl=p}function Ul(a,c,d,p,y=0){if(p.length>0&&a.auto(o,Xo)&&(c==null||c.min==null)){let _=me(ot,0),S=me(rt,p.length-1),T=d.min==null?Zp(p,_,S,y,a.distr==3):[d.min,d.max];a.min=rn(a.min,d.min=T[0]),a.max=St(a.max,d.max=T[1])}}let Ls={min:null,max:null};function Df(){for(let p in x){let y=x[p];if(G[p]==null&&(y.min==null||G[F]!=null&&y.auto(o,Xo)))G[p]=Ls}for(let p in x){let y=x[p];if(G[p]==null&&y.from!=null&&G[y.from]!=null)G[p]=Ls}if(G[F]!=null)wo(!0);let a={};for(let p in G){let y=G[p];if(y!=null){let _=a[p]=Uo(x[p],im);if(y.min!=null)Ze(_,y);else if(p!=F||r==2)if(ct==0&&_.from==null){let S=_.range(o,null,null,p);_.min=S[0],_.max=S[1]}else _.min=Te,_.max=-Te}}if(ct>0){w.forEach((p,y)=>{if(r==1){let _=p.scale,S=G[_];if(S==null)return;let T=a[_];if(y==0){let M=T.range(o,T.min,T.max,_);if(T.min=M[0],T.max=M[1],ot=on(T.min,t[0]),rt=on(T.max,t[0]),rt-ot>1){if(t[0][ot]<T.min)ot++;if(t[0][rt]>T.max)rt--}p.min=Qt[ot],p.max=Qt[rt]}else if(p.show&&p.auto)Ul(T,S,p,t[y],p.sorted);p.idxs[0]=ot,p.idxs[1]=rt}else if(y>0){if(p.show&&p.auto){let[_,S]=p.facets,T=_.scale,M=S.scale,[O,L]=t[y],I=a[T],Q=a[M];I!=null&&Ul(I,G[T],_,O,_.sorted),Q!=null&&Ul(Q,G[M],S,L,S.sorted),p.min=S.min,p.max=S.max}}});for(let p in a){let y=a[p],_=G[p];if(y.from==null&&(_==null||_.min==null)){let S=y.range(o,y.min==Te?null:y.min,y.max==-Te?null:y.max,p);y.min=S[0],y.max=S[1]}}}for(let p in a){let y=a[p];if(y.from!=null){let _=a[y.from];if(_.min==null)y.min=y.max=null;else{let S=y.range(o,_.min,_.max,p);y.min=S[0],y.max=S[1]}}}let c={},d=!1;for(let p in a){let y=a[p],_=x[p];if(_.min!=y.min||_.max!=y.max){_.min=y.min,_.max=y.max;let S=_.distr;_._min=S==3?wn(_.min):S==4?Bi(_.min,_.asinh):S==100?_.fwd(_.min):_.min,_._max=S==3?wn(_.max):S==4?Bi(_.max,_.asinh):S==100?_.fwd(_.max):_.max,c[p]=d=!0}}if(d){w.forEach((p,y)=>{if(r==2){if(y>0&&c.y)p._paths=null}else if(c[p.scale])p._paths=null});for(let p in c)ho=!0,st(\"setScale\",p);if(ht&&V.left>=0)Un=Bt=!0}for(let p in G)G[p]=null}function Ff(a){let c=Yi(ot-1,0,ct-1),d=Yi(rt+1,0,ct-1);while(a[c]==null&&c>0)c--;while(a[d]==null&&d<ct-1)d++;return[c,d]}function If(){if(ct>0){let a=w.some((c)=>c._focus)&&Pt!=an.alpha;if(a)g.globalAlpha=Pt=an.alpha;if(w.forEach((c,d)=>{if(d>0&&c.show){if(Ds(d,!1),Ds(d,!0),c._paths==null){let p=Pt;if(Pt!=c.alpha)g.globalAlpha=Pt=c.alpha;let y=r==2?[0,t[d][0].length-1]:Ff(t[d]);if(c._paths=c.paths(o,d,y[0],y[1]),Pt!=p)g.globalAlpha=Pt=p}}}),w.forEach((c,d)=>{if(d>0&&c.show){let p=Pt;if(Pt!=c.alpha)g.globalAlpha=Pt=c.alpha;c._paths!=null&&Fs(d,!1);{let y=c._paths!=null?c._paths.gaps:null,_=c.points.show(o,d,ot,rt,y),S=c.points.filter(o,d,_,y);if(_||S)c.points._paths=c.points.paths(o,d,ot,rt,S),Fs(d,!0)}if(Pt!=p)g.globalAlpha=Pt=p;st(\"drawSeries\",d)}}),a)g.globalAlpha=Pt=1}}function Ds(a,c){let d=c?w[a].points:w[a];d._stroke=d.stroke(o,a),d._fill=d.fill(o,a)}function Fs(a,c){let d=c?w[a].points:w[a],{stroke:p,fill:y,clip:_,flags:S,_stroke:T=d._stroke,_fill:M=d._fill,_width:O=d.width}=d._paths;O=Pe(O*ge,3);let L=null,I=O%2/2;if(c&&M==null)M=O>0?\"#fff\":T;let Q=d.pxAlign==1&&I>0;if(Q&&g.translate(I,I),!c){let he=At-O/2,fe=Ht-O/2,re=Tt+O,Y=Zt+O;L=new Path2D,L.rect(he,fe,re,Y)}if(c)ql(T,O,d.dash,d.cap,M,p,y,S,_);else Vf(a,T,O,d.dash,d.cap,M,p,y,S,L,_);Q&&g.translate(-I,-I)}function Vf(a,c,d,p,y,_,S,T,M,O,L){let I=!1;if(M!=0&&X.forEach((Q,he)=>{if(Q.series[0]==a){let fe=w[Q.series[1]],re=t[Q.series[1]],Y=(fe._paths||Tr).band;if(Fn(Y))Y=Q.dir==1?Y[0]:Y[1];let H,Oe=null;if(fe.show&&Y&&Xp(re,ot,rt))Oe=Q.fill(o,he)||_,H=fe._paths.clip;else Y=null;ql(c,d,p,y,Oe,S,T,M,O,L,H,Y),I=!0}}),!I)ql(c,d,p,y,_,S,T,M,O,L)}let Is=qo|Qi;function ql(a,c,d,p,y,_,S,T,M,O,L,I){if($s(a,c,d,p,y),M||O||I)g.save(),M&&g.clip(M),O&&g.clip(O);if(I){if((T&Is)==Is)g.clip(I),L&&g.clip(L),Dr(y,S),Lr(a,_,c);else if(T&Qi)Dr(y,S),g.clip(I),Lr(a,_,c);else if(T&qo)g.save(),g.clip(I),L&&g.clip(L),Dr(y,S),g.restore(),Lr(a,_,c)}else Dr(y,S),Lr(a,_,c);if(M||O||I)g.restore()}function Lr(a,c,d){if(d>0)if(c instanceof Map)c.forEach((p,y)=>{g.strokeStyle=Nr=y,g.stroke(p)});else c!=null&&a&&g.stroke(c)}function Dr(a,c){if(c instanceof Map)c.forEach((d,p)=>{g.fillStyle=_o=p,g.fill(d)});else c!=null&&a&&g.fill(c)}function Hf(a,c,d,p){let y=A[a],_;if(p<=0)_=[0,0];else{let S=y._space=y.space(o,a,c,d,p),T=y._incrs=y.incrs(o,a,c,d,p,S);_=_h(c,d,T,p,S)}return y._found=_}function jl(a,c,d,p,y,_,S,T,M,O){let L=S%2/2;P==1&&g.translate(L,L),$s(T,S,M,O,T),g.beginPath();let I,Q,he,fe,re=y+(p==0||p==3?-_:_);if(d==0)Q=y,fe=re;else I=y,he=re;for(let Y=0;Y<a.length;Y++)if(c[Y]!=null){if(d==0)I=he=a[Y];else Q=fe=a[Y];g.moveTo(I,Q),g.lineTo(he,fe)}g.stroke(),P==1&&g.translate(-L,-L)}function Bf(a){let c=!0;return A.forEach((d,p)=>{if(!d.show)return;let y=x[d.scale];if(y.min==null){if(d._show)c=!1,d._show=!1,wo(!1);return}else if(!d._show)c=!1,d._show=!0,wo(!1);let _=d.side,S=_%2,{min:T,max:M}=y,[O,L]=Hf(p,T,M,S==0?te:D);if(L==0)return;let I=y.distr==2,Q=d._splits=d.splits(o,p,T,M,O,L,I),he=y.distr==2?Q.map((H)=>Qt[H]):Q,fe=y.distr==2?Qt[Q[1]]-Qt[Q[0]]:O,re=d._values=d.values(o,d.filter(o,he,p,L,fe),p,L,fe);d._rotate=_==2?d.rotate(o,re,p,L):0;let Y=d._size;if(d._size=Kt(d.size(o,re,p,a)),Y!=null&&d._size!=Y)c=!1}),c}function Gf(a){let c=!0;return As.forEach((d,p)=>{let y=d(o,p,jn,a);if(y!=xn[p])c=!1;xn[p]=y}),c}function zf(){for(let a=0;a<A.length;a++){let c=A[a];if(!c.show||!c._show)continue;let d=c.side,p=d%2,y,_,S=c.stroke(o,a),T=d==0||d==3?-1:1,[M,O]=c._found;if(c.label!=null){let vt=c.labelGap*T,Nt=tt((c._lpos+vt)*ge);if(Ns(c.labelFont[0],S,\"center\",d==2?\"top\":\"bottom\"),g.save(),p==1)y=_=0,g.translate(Nt,tt(Ht+Zt/2)),g.rotate((d==3?-gl:gl)/2);else y=tt(At+Tt/2),_=Nt;let Jn=ic(c.label)?c.label(o,a,M,O):c.label;g.fillText(Jn,y,_),g.restore()}if(O==0)continue;let L=x[c.scale],I=p==0?Tt:Zt,Q=p==0?At:Ht,he=c._splits,fe=L.distr==2?he.map((vt)=>Qt[vt]):he,re=L.distr==2?Qt[he[1]]-Qt[he[0]]:M,{ticks:Y,border:H}=c,Oe=Y.show?Y.size:0,Ge=tt(Oe*ge),at=tt((c.alignTo==2?c._size-Oe-c.gap:c.gap)*ge),_e=c._rotate*-gl/180,ze=C(c._pos*ge),Ot=(Ge+at)*T,yt=ze+Ot;_=p==0?yt:0,y=p==1?yt:0;let zt=c.font[0],Xt=c.align==1?\"left\":c.align==2?\"right\":_e>0?\"left\":_e<0?\"right\":p==0?\"center\":d==3?\"right\":\"left\",fn=_e||p==1?\"middle\":d==2?\"top\":\"bottom\";Ns(zt,S,Xt,fn);let $t=c.font[1]*c.lineGap,Wt=he.map((vt)=>C(u(vt,L,I,Q))),en=c._values;for(let vt=0;vt<en.length;vt++){let Nt=en[vt];if(Nt!=null){if(p==0)y=Wt[vt];else _=Wt[vt];Nt=\"\"+Nt;let Jn=Nt.indexOf(`\n`)==-1?[Nt]:Nt.split(/\\n/gm);for(let bt=0;bt<Jn.length;bt++){let oa=Jn[bt];if(_e)g.save(),g.translate(y,_+bt*$t),g.rotate(_e),g.fillText(oa,0,0),g.restore();else g.fillText(oa,y,_+bt*$t)}}}if(Y.show)jl(Wt,Y.filter(o,fe,a,O,re),p,d,ze,Ge,Pe(Y.width*ge,3),Y.stroke(o,a),Y.dash,Y.cap);let dn=c.grid;if(dn.show)jl(Wt,dn.filter(o,fe,a,O,re),p,p==0?2:1,p==0?Ht:At,p==0?Zt:Tt,Pe(dn.width*ge,3),dn.stroke(o,a),dn.dash,dn.cap);if(H.show)jl([ze],[1],p==0?1:0,p==0?1:2,p==1?Ht:At,p==1?Zt:Tt,Pe(H.width*ge,3),H.stroke(o,a),H.dash,H.cap)}st(\"drawAxes\")}function wo(a){w.forEach((c,d)=>{if(d>0){if(c._paths=null,a)if(r==1)c.min=null,c.max=null;else c.facets.forEach((p)=>{p.min=null,p.max=null})}})}let Fr=!1,Kl=!1,er=[];function Wf(){Kl=!1;for(let a=0;a<er.length;a++)st(...er[a]);er.length=0}function So(){if(!Fr)pm(Vs),Fr=!0}function Uf(a,c=!1){if(Fr=!0,Kl=c,a(o),Vs(),c&&er.length>0)queueMicrotask(Wf)}o.batch=Uf;function Vs(){if(Ll)Df(),Ll=!1;if(ho)Rf(),ho=!1;if(Ar){if(Le(v,\"left\",Ce),Le(v,\"top\",Xe),Le(v,\"width\",te),Le(v,\"height\",D),Le(k,\"left\",Ce),Le(k,\"top\",Xe),Le(k,\"width\",te),Le(k,\"height\",D),Le(b,\"width\",yn),Le(b,\"height\",Gn),h.width=tt(yn*ge),h.height=tt(Gn*ge),A.forEach(({_el:a,_show:c,_size:d,_pos:p,side:y})=>{if(a!=null)if(c){let _=y===3||y===0?d:0,S=y%2==1;Le(a,S?\"left\":\"top\",p-_),Le(a,S?\"width\":\"height\",d),Le(a,S?\"top\":\"left\",S?Xe:Ce),Le(a,S?\"height\":\"width\",S?D:te),ji(a,io)}else Dt(a,io)}),Nr=_o=Il=Hl=Bl=Gl=zl=Wl=Vl=null,Pt=1,or(!0),Ce!=mo||Xe!=zn||te!=sn||D!=Wn){wo(!1);let a=te/sn,c=D/Wn;if(ht&&!Un&&V.left>=0){V.left*=a,V.top*=c,ko&&mn(ko,tt(V.left),0,te,D),xo&&mn(xo,0,tt(V.top),te,D);for(let d=0;d<Gt.length;d++){let p=Gt[d];if(p!=null)vo[d]*=a,bo[d]*=c,mn(p,Kt(vo[d]),Kt(bo[d]),te,D)}}if(Ae.show&&!Or&&Ae.left>=0&&Ae.width>0){Ae.left*=a,Ae.width*=a,Ae.top*=c,Ae.height*=c;for(let d in ei)Le(Co,d,Ae[d])}mo=Ce,zn=Xe,sn=te,Wn=D}st(\"setSize\"),Ar=!1}if(yn>0&&Gn>0)g.clearRect(0,0,h.width,h.height),st(\"drawClear\"),j.forEach((a)=>a()),st(\"draw\");if(Ae.show&&Or)Ir(Ae),Or=!1;if(ht&&Un)Yn(null,!0,!1),Un=!1;if(oe.show&&oe.live&&Bt)Ql(),Bt=!1;if(!f)f=!0,o.status=1,st(\"ready\");Xo=!1,Fr=!1}o.redraw=(a,c)=>{if(ho=c||!1,a!==!1)Pn(F,R.min,R.max);else So()};function Yl(a,c){let d=x[a];if(d.from==null){if(ct==0){let p=d.range(o,c.min,c.max,a);c.min=p[0],c.max=p[1]}if(c.min>c.max){let p=c.min;c.min=c.max,c.max=p}if(ct>1&&c.min!=null&&c.max!=null&&c.max-c.min<0.0000000000000001)return;if(a==F){if(d.distr==2&&ct>0){if(c.min=on(c.min,t[0]),c.max=on(c.max,t[0]),c.min==c.max)c.max++}}G[a]=c,Ll=!0,So()}}o.setScale=Yl;let Jl,Zl,ko,xo,Hs,Bs,To,Po,Gs,zs,Ee,Ie,Tn=!1,ft=V.drag,{x:lt,y:it}=ft;if(ht){if(V.x)Jl=jt(Vp,k);if(V.y)Zl=jt(Hp,k);if(R.ori==0)ko=Jl,xo=Zl;else ko=Zl,xo=Jl;Ee=V.left,Ie=V.top}let Ae=o.select=Ze({show:!0,over:!0,left:0,width:0,top:0,height:0},e.select),Co=Ae.show?jt(Ip,Ae.over?k:v):null;function Ir(a,c){if(Ae.show){for(let d in a)if(Ae[d]=a[d],d in ei)Le(Co,d,a[d]);c!==!1&&st(\"setSelect\")}}o.setSelect=Ir;function qf(a){if(w[a].show)Qe&&ji(He[a],io);else if(Qe&&Dt(He[a],io),ht){let d=yo?Gt[0]:Gt[a];d!=null&&mn(d,-10,-10,te,D)}}function Pn(a,c,d){Yl(a,{min:c,max:d})}function un(a,c,d,p){if(c.focus!=null)Zf(a);if(c.show!=null)w.forEach((y,_)=>{if(_>0&&(a==_||a==null)){if(y.show=c.show,qf(_),r==2)Pn(y.facets[0].scale,null,null),Pn(y.facets[1].scale,null,null);else Pn(y.scale,null,null);So()}});d!==!1&&st(\"setSeries\",a,c),p&&rr(\"setSeries\",o,a,c)}o.setSeries=un;function jf(a,c){Ze(X[a],c)}function Kf(a,c){a.fill=se(a.fill||null),a.dir=me(a.dir,-1),c=c==null?X.length:c,X.splice(c,0,a)}function Yf(a){if(a==null)X.length=0;else X.splice(a,1)}o.addBand=Kf,o.setBand=jf,o.delBand=Yf;function Jf(a,c){if(w[a].alpha=c,ht&&Gt[a]!=null)Gt[a].style.opacity=c;if(Qe&&He[a])He[a].style.opacity=c}let vn,Cn,Kn,Mo={focus:!0};function Zf(a){if(a!=Kn){let c=a==null,d=an.alpha!=1;w.forEach((p,y)=>{if(r==1||y>0){let _=c||y==0||y==a;p._focus=c?null:_,d&&Jf(y,_?1:an.alpha)}}),Kn=a,d&&So()}}if(Qe&&go)gt(\"mouseleave\",ye,(a)=>{if(V._lock)return;if(qn(a),Kn!=null)un(null,Mo,!0,je.setSeries)});function cn(a,c,d){let p=x[c];if(d)a=a/ge-(p.ori==1?Xe:Ce);let y=te;if(p.ori==1)y=D,a=y-a;if(p.dir==-1)a=y-a;let{_min:_,_max:S}=p,T=a/y,M=_+(S-_)*T,O=p.distr;return O==3?zo(10,M):O==4?tm(M,p.asinh):O==100?p.bwd(M):M}function Qf(a,c){let d=cn(a,F,c);return on(d,t[0],ot,rt)}o.valToIdx=(a)=>on(a,t[0]),o.posToIdx=Qf,o.posToVal=cn,o.valToPos=(a,c,d)=>x[c].ori==0?i(a,x[c],d?Tt:te,d?At:0):s(a,x[c],d?Zt:D,d?Ht:0),o.setCursor=(a,c,d)=>{Ee=a.left,Ie=a.top,Yn(null,c,d)};function Ws(a,c){Le(Co,\"left\",Ae.left=a),Le(Co,\"width\",Ae.width=c)}function Us(a,c){Le(Co,\"top\",Ae.top=a),Le(Co,\"height\",Ae.height=c)}let tr=R.ori==0?Ws:Us,nr=R.ori==1?Ws:Us;function Xf(){if(Qe&&oe.live)for(let a=r==2?1:0;a<w.length;a++){if(a==0&&Vt)continue;let c=oe.values[a],d=0;for(let p in c)ln[a][d++].firstChild.nodeValue=c[p]}}function Ql(a,c){if(a!=null){if(a.idxs)a.idxs.forEach((d,p)=>{be[p]=d});else if(!lm(a.idx))be.fill(a.idx);oe.idx=be[0]}if(Qe&&oe.live){for(let d=0;d<w.length;d++)if(d>0||r==1&&!Vt)ed(d,be[d]);Xf()}Bt=!1,c!==!1&&st(\"setLegend\")}o.setLegend=Ql;function ed(a,c){let d=w[a],p=a==0&&K==2?Qt:t[a],y;if(Vt)y=d.values(o,a,c)??kn;else y=d.value(o,c==null?null:p[c],a,c),y=y==null?kn:{_:y};oe.values[a]=y}function Yn(a,c,d){if(Gs=Ee,zs=Ie,[Ee,Ie]=V.move(o,Ee,Ie),V.left=Ee,V.top=Ie,ht)ko&&mn(ko,tt(Ee),0,te,D),xo&&mn(xo,0,tt(Ie),te,D);let p,y=ot>rt;vn=Te,Cn=null;let _=R.ori==0?te:D,S=R.ori==1?te:D;if(Ee<0||ct==0||y){p=V.idx=null;for(let T=0;T<w.length;T++){let M=Gt[T];M!=null&&mn(M,-10,-10,te,D)}if(go)un(null,Mo,!0,a==null&&je.setSeries);if(oe.live)be.fill(p),Bt=!0}else{let T,M,O;if(r==1)T=R.ori==0?Ee:Ie,M=cn(T,F),p=V.idx=on(M,t[0],ot,rt),O=N(t[0][p],R,_,0);let L=-10,I=-10,Q=0,he=0,fe=!0,re=\"\",Y=\"\";for(let H=r==2?1:0;H<w.length;H++){let Oe=w[H],Ge=be[H],at=Ge==null?null:r==1?t[H][Ge]:t[H][1][Ge],_e=V.dataIdx(o,H,p,M),ze=_e==null?null:r==1?t[H][_e]:t[H][1][_e];if(Bt=Bt||ze!=at||_e!=Ge,be[H]=_e,H>0&&Oe.show){let Ot=_e==null?-10:_e==p?O:N(r==1?t[0][_e]:t[H][0][_e],R,_,0),yt=ze==null?-10:Z(ze,r==1?x[Oe.scale]:x[Oe.facets[1].scale],S,0);if(go&&ze!=null){let zt=R.ori==1?Ee:Ie,Xt=nt(an.dist(o,H,_e,yt,zt));if(Xt<vn){let fn=an.bias;if(fn!=0){let $t=cn(zt,Oe.scale),Wt=ze>=0?1:-1,en=$t>=0?1:-1;if(en==Wt&&(en==1?fn==1?ze>=$t:ze<=$t:fn==1?ze<=$t:ze>=$t))vn=Xt,Cn=H}else vn=Xt,Cn=H}}if(Bt||yo){let zt,Xt;if(R.ori==0)zt=Ot,Xt=yt;else zt=yt,Xt=Ot;let fn,$t,Wt,en,dn,vt,Nt=!0,Jn=mt.bbox;if(Jn!=null){Nt=!1;let bt=Jn(o,H);Wt=bt.left,en=bt.top,fn=bt.width,$t=bt.height}else Wt=zt,en=Xt,fn=$t=mt.size(o,H);if(vt=mt.fill(o,H),dn=mt.stroke(o,H),yo){if(H==Cn&&vn<=an.prox)L=Wt,I=en,Q=fn,he=$t,fe=Nt,re=vt,Y=dn}else{let bt=Gt[H];if(bt!=null)vo[H]=Wt,bo[H]=en,Mu(bt,fn,$t,Nt),Pu(bt,vt,dn),mn(bt,Kt(Wt),Kt(en),te,D)}}}}if(yo){let H=an.prox,Oe=Kn==null?vn<=H:vn>H||Cn!=Kn;if(Bt||Oe){let Ge=Gt[0];if(Ge!=null)vo[0]=L,bo[0]=I,Mu(Ge,Q,he,fe),Pu(Ge,re,Y),mn(Ge,Kt(L),Kt(I),te,D)}}}if(Ae.show&&Tn)if(a!=null){let[T,M]=je.scales,[O,L]=je.match,[I,Q]=a.cursor.sync.scales,he=a.cursor.drag;if(lt=he._x,it=he._y,lt||it){let{left:fe,top:re,width:Y,height:H}=a.select,Oe=a.scales[I].ori,Ge=a.posToVal,at,_e,ze,Ot,yt,zt=T!=null&&O(T,I),Xt=M!=null&&L(M,Q);if(zt&&lt){if(Oe==0)at=fe,_e=Y;else at=re,_e=H;ze=x[T],Ot=N(Ge(at,I),ze,_,0),yt=N(Ge(at+_e,I),ze,_,0),tr(rn(Ot,yt),nt(yt-Ot))}else tr(0,_);if(Xt&&it){if(Oe==1)at=fe,_e=Y;else at=re,_e=H;ze=x[M],Ot=Z(Ge(at,Q),ze,S,0),yt=Z(Ge(at+_e,Q),ze,S,0),nr(rn(Ot,yt),nt(yt-Ot))}else nr(0,S)}else ti()}else{let T=nt(Gs-Hs),M=nt(zs-Bs);if(R.ori==1){let Q=T;T=M,M=Q}lt=ft.x&&T>=ft.dist,it=ft.y&&M>=ft.dist;let O=ft.uni;if(O!=null){if(lt&&it){if(lt=T>=O,it=M>=O,!lt&&!it)if(M>T)it=!0;else lt=!0}}else if(ft.x&&ft.y&&(lt||it))lt=it=!0;let L,I;if(lt){if(R.ori==0)L=To,I=Ee;else L=Po,I=Ie;if(tr(rn(L,I),nt(I-L)),!it)nr(0,S)}if(it){if(R.ori==1)L=To,I=Ee;else L=Po,I=Ie;if(nr(rn(L,I),nt(I-L)),!lt)tr(0,_)}if(!lt&&!it)tr(0,0),nr(0,0)}if(ft._x=lt,ft._y=it,a==null){if(d){if(na!=null){let[T,M]=je.scales;je.values[0]=T!=null?cn(R.ori==0?Ee:Ie,T):null,je.values[1]=M!=null?cn(R.ori==1?Ee:Ie,M):null}rr(\"mousemove\",o,Ee,Ie,te,D,p)}if(go){let T=d&&je.setSeries,M=an.prox;if(Kn==null){if(vn<=M)un(Cn,Mo,!0,T)}else if(vn>M)un(null,Mo,!0,T);else if(Cn!=Kn)un(Cn,Mo,!0,T)}}if(Bt)oe.idx=p,Ql();c!==!1&&st(\"setCursor\")}let Mn=null;Object.defineProperty(o,\"rect\",{get(){if(Mn==null)or(!1);return Mn}});function or(a=!1){if(a)Mn=null;else Mn=k.getBoundingClientRect(),st(\"syncRect\",Mn)}function qs(a,c,d,p,y,_,S){if(V._lock)return;if(Tn&&a!=null&&a.movementX==0&&a.movementY==0)return;if(Xl(a,c,d,p,y,_,S,!1,a!=null),a!=null)Yn(null,!0,!0);else Yn(c,!0,!1)}function Xl(a,c,d,p,y,_,S,T,M){if(Mn==null)or(!1);if(qn(a),a!=null)d=a.clientX-Mn.left,p=a.clientY-Mn.top;else{if(d<0||p<0){Ee=-10,Ie=-10;return}let[O,L]=je.scales,I=c.cursor.sync,[Q,he]=I.values,[fe,re]=I.scales,[Y,H]=je.match,Oe=c.axes[0].side%2==1,Ge=R.ori==0?te:D,at=R.ori==1?te:D,_e=Oe?_:y,ze=Oe?y:_,Ot=Oe?p:d,yt=Oe?d:p;if(fe!=null)d=Y(O,fe)?u(Q,x[O],Ge,0):-10;else d=Ge*(Ot/_e);if(re!=null)p=H(L,re)?u(he,x[L],at,0):-10;else p=at*(yt/ze);if(R.ori==1){let zt=d;d=p,p=zt}}if(M&&(c==null||c.cursor.event.type==\"mousemove\")){if(d<=1||d>=te-1)d=ro(d,te);if(p<=1||p>=D-1)p=ro(p,D)}if(T)Hs=d,Bs=p,[To,Po]=V.move(o,d,p);else Ee=d,Ie=p}let ei={width:0,height:0,left:0,top:0};function ti(){Ir(ei,!1)}let js,Ks,Ys,Js;function Zs(a,c,d,p,y,_,S){if(Tn=!0,lt=it=ft._x=ft._y=!1,Xl(a,c,d,p,y,_,S,!0,!1),a!=null)gt(\"mouseup\",Ui,Qs,!1),rr(\"mousedown\",o,To,Po,te,D,null);let{left:T,top:M,width:O,height:L}=Ae;js=T,Ks=M,Ys=O,Js=L}function Qs(a,c,d,p,y,_,S){Tn=ft._x=ft._y=!1,Xl(a,c,d,p,y,_,S,!1,!0);let{left:T,top:M,width:O,height:L}=Ae,I=O>0||L>0,Q=js!=T||Ks!=M||Ys!=O||Js!=L;if(I&&Q&&Ir(Ae),ft.setScale&&I&&Q){let he=T,fe=O,re=M,Y=L;if(R.ori==1)he=M,fe=L,re=T,Y=O;if(lt)Pn(F,cn(he,F),cn(he+fe,F));if(it)for(let H in x){let Oe=x[H];if(H!=F&&Oe.from==null&&Oe.min!=Te)Pn(H,cn(re+Y,H),cn(re,H))}ti()}else if(V.lock)V._lock=!V._lock,Yn(c,!0,a!=null);if(a!=null)po(\"mouseup\",Ui),rr(\"mouseup\",o,Ee,Ie,te,D,null)}function td(a,c,d,p,y,_,S){if(V._lock)return;qn(a);let T=Tn;if(Tn){let M=!0,O=!0,L=10,I,Q;if(R.ori==0)I=lt,Q=it;else I=it,Q=lt;if(I&&Q)M=Ee<=L||Ee>=te-L,O=Ie<=L||Ie>=D-L;if(I&&M)Ee=Ee<To?0:te;if(Q&&O)Ie=Ie<Po?0:D;Yn(null,!0,!0),Tn=!1}if(Ee=-10,Ie=-10,be.fill(null),Yn(null,!0,!0),T)Tn=T}function Xs(a,c,d,p,y,_,S){if(V._lock)return;if(qn(a),Fl(),ti(),a!=null)rr(\"dblclick\",o,Ee,Ie,te,D,null)}function ea(){A.forEach(wh),Dl(o.width,o.height,!0)}so(\"dppxchange\",Go,ea);let Ro={};if(Ro.mousedown=Zs,Ro.mousemove=qs,Ro.mouseup=Qs,Ro.dblclick=Xs,Ro.setSeries=(a,c,d,p)=>{let y=je.match[2];d=y(o,c,d),d!=-1&&un(d,p,!0,!1)},ht)gt(\"mousedown\",k,Zs),gt(\"mousemove\",k,qs),gt(\"mouseenter\",k,(a)=>{qn(a),or(!1)}),gt(\"mouseleave\",k,td),gt(\"dblclick\",k,Xs),Xi.add(o),o.syncRect=or;let Vr=o.hooks=e.hooks||{};function st(a,c,d){if(Kl)er.push([a,c,d]);else if(a in Vr)Vr[a].forEach((p)=>{p.call(null,o,c,d)})}(e.plugins||[]).forEach((a)=>{for(let c in a.hooks)Vr[c]=(Vr[c]||[]).concat(a.hooks[c])});let ta=(a,c,d)=>d,je=Ze({key:null,setSeries:!1,filters:{pub:$u,sub:$u},scales:[F,w[1]?w[1].scale:null],match:[Nu,Nu,ta],values:[null,null]},V.sync);if(je.match.length==2)je.match.push(ta);V.sync=je;let na=je.key,ni=Ec(na);function rr(a,c,d,p,y,_,S){if(je.filters.pub(a,c,d,p,y,_,S))ni.pub(a,c,d,p,y,_,S)}ni.sub(o);function nd(a,c,d,p,y,_,S){if(je.filters.sub(a,c,d,p,y,_,S))Ro[a](null,c,d,p,y,_,S)}o.pub=nd;function od(){ni.unsub(o),Xi.delete(o),Bn.clear(),Ki(\"dppxchange\",Go,ea),m.remove(),ye?.remove(),st(\"destroy\")}o.destroy=od;function oi(){if(st(\"init\",e,t),Os(t||e.data,!1),G[F])Yl(F,G[F]);else Fl();Or=Ae.show&&(Ae.width>0||Ae.height>0),Un=Bt=!0,Dl(e.width,e.height)}if(w.forEach(Es),A.forEach(Lf),n)if(n instanceof HTMLElement)n.appendChild(m),oi();else n(o,oi);else oi();return o}pt.assign=Ze;pt.fmtNum=rs;pt.rangeNum=yl;pt.rangeLog=_l;pt.rangeAsinh=ns;pt.orient=uo;pt.pxRatio=ge;pt.join=dm;pt.fmtDate=is,pt.tzDate=km;pt.sync=Ec;{pt.addGap=lh,pt.clipGaps=kl;let e=pt.paths={points:Dc};e.linear=Ic,e.stepped=ah,e.bars=uh,e.spline=fh}var Sh=45,ps=[[60,\"1 h\"],[15,\"15 min\"],[3,\"3 min\"]],zc=ps[0][0];function ms(){let e=Number(qe.value.query.get(\"last\"));return ps.find(([t])=>t===e)?.[0]??zc}function Vn(){let e=ms();return l(\"div\",{class:\"spans\",role:\"group\",\"aria-label\":\"Time range of charts\",children:ps.map(([t,n])=>l(\"button\",{type:\"button\",\"aria-pressed\":t===e,onClick:()=>yr({last:t===zc?null:String(t)}),children:n},t))})}var kh={binary:Array.from({length:48},(e,t)=>2**t),whole:Array.from({length:12},(e,t)=>[1,2,5].map((n)=>n*10**t)).flat()};function xh({lines:e,format:t,pointed:n}){Be.value;let o=n.value,r=o===null?void 0:Lt.times[o];return l(\"div\",{class:\"legend\",children:[e.map(({series:i,label:s,colour:u})=>l(\"span\",{children:[l(\"i\",{style:{background:`var(${u})`}}),s,\" \",l(\"b\",{children:t(o===null?Lt.latest(i):Lt.series(i)[o])})]},i)),r!==void 0&&l(\"span\",{children:[\"at \",Wc(r)]})]})}function Hn({title:e,lines:t,format:n,height:o=150,filled:r=!0,steps:i=\"any\"}){let s=tn(null),u=tn(null),f=q(null),m=t.map(({series:h})=>h).join(\"|\");return Ct(()=>{let h=s.current,g=()=>{u.current?.plot.destroy();let k=new pt(Ph({lines:t,format:n,height:o,filled:r,steps:i,element:h,pointed:f}),Gc(t),h);u.current={plot:k,lines:t}},b=nl.subscribe(g),v=new ResizeObserver(()=>{if(h.clientWidth>0)u.current?.plot.setSize({width:h.clientWidth,height:o})});return v.observe(h),()=>{v.disconnect(),b(),u.current?.plot.destroy(),u.current=null}},[m,o]),mr(()=>{Be.value;let h=Lt.times.at(-1)??0;if(u.current===null)return;let{plot:g,lines:b}=u.current;g.batch(()=>{g.setData(Gc(b),!1),g.setScale(\"x\",{min:h-Th(h),max:h})})}),l(\"figure\",{children:[l(xh,{lines:t,format:n,pointed:f}),l(\"div\",{class:\"chart\",ref:s,role:\"img\",\"aria-label\":`${e}: the last ${Ye(ms()*60000)}`})]})}function Th(e){let t=e-(Lt.times[0]??e);return Math.min(ms()*60,Math.max(Sh,t))}function Gc(e){return[Lt.times,...e.map(({series:t})=>[...Lt.series(t)])]}function Ph({lines:e,format:t,height:n,filled:o,steps:r,element:i,pointed:s}){return{width:Math.max(i.clientWidth,120),height:n,cursor:{y:!1,points:{show:!1},drag:{x:!1,y:!1}},hooks:{setCursor:[({cursor:{left:u=-1,idx:f}})=>{s.value=u<0?null:f??null}]},legend:{show:!1},scales:{x:{time:!0},y:{range:(u,f,m)=>[0,m>0?m*1.15:1]}},axes:Ch(t,r??\"any\"),series:[{},...e.map(({label:u,colour:f},m)=>({label:u,stroke:br(f),width:1.8,points:{show:!1},...o&&m===0?{fill:`${br(f)}26`}:{}}))]}}function Ch(e,t){let n={stroke:br(\"--ink-2\"),ticks:{show:!1},font:\"12px system-ui, sans-serif\"};return[{...n,grid:{show:!1},size:26,space:90,values:(o,r)=>r.map(Wc)},{...n,grid:{stroke:br(\"--line\"),width:1},size:62,space:30,...t===\"any\"?{}:{incrs:kh[t]},values:(o,r)=>r.map((i)=>e(i))}]}function Wc(e){return Ni(new Date(e*1000))}function hn(e){return e instanceof Error?e.message:String(e)}function Yt({title:e,action:t,danger:n,ready:o=!0,wide:r,onSubmit:i,onClose:s,children:u}){let f=tn(null);Ct(()=>{let b=document.activeElement;return f.current?.showModal(),()=>b?.isConnected&&b.focus()},[]);let m=q(!1),h=q(null),g=async(b)=>{if(b.preventDefault(),m.value||!o)return;m.value=!0,h.value=null;try{if(await i()!==\"stay\")s()}catch(v){h.value=hn(v)}finally{m.value=!1}};return l(\"dialog\",{ref:f,class:r?\"wide\":\"\",\"aria-label\":e,onClose:s,children:l(\"form\",{onSubmit:(b)=>void g(b),children:[l(\"h2\",{children:e}),u,h.value!==null&&l(We,{tone:\"bad\",children:h.value}),l(\"div\",{class:\"actions\",children:[l(\"button\",{type:\"button\",class:\"button\",onClick:s,children:\"Cancel\"}),l(\"button\",{type:\"submit\",class:`button main-action ${n?\"danger\":\"\"}`,disabled:!o||m.value,children:m.value?\"Working…\":t})]})]})})}function Cl({title:e,name:t,address:n,list:o,onClose:r,children:i}){let s=q(\"\"),u=async()=>{await dt(\"DELETE\",n),no([o])};return l(Yt,{title:e,action:\"Delete permanently\",danger:!0,ready:s.value===t,onSubmit:u,onClose:r,children:[l(\"p\",{children:i}),l(Ne,{label:`Type ${t} to confirm`,value:s})]})}var hs=\"\";function Mh({moves:e}){if(e.length===0)return l(We,{children:\"No offset would change.\"});return l(Se,{label:\"Changes\",rows:e,keyOf:({topic:t,partition:n})=>`${t}/${n}`,columns:[{head:\"Partition\",cell:({topic:t,partition:n})=>`${t}-${n}`},{head:\"Now\",class:\"number\",cell:({before:t})=>J(t)},{head:\"Then\",class:\"number\",cell:({after:t})=>J(t)},{head:\"Means\",cell:Rh}]})}function Rh({before:e,after:t}){if(e===null)return\"a first position\";if(t===e)return\"no change\";return t<e?`${J(e-t)} read again`:`${J(t-e)} skipped`}var Eh=[[\"earliest\",\"the oldest record\"],[\"latest\",\"the end\"],[\"offset\",\"an offset\"],[\"time\",\"a time\"]];function Ah({target:{to:e,offset:t,time:n,topic:o},topics:r}){let i=[[hs,`all ${Ue(r.length,\"topic\")}`],...r.map((s)=>[s,s])];return l(U,{children:[l(pn,{label:\"To\",value:e,class:\"grow\",options:Eh}),e.value===\"offset\"&&l(Ne,{label:\"Offset\",type:\"number\",min:0,value:t,class:\"grow\"}),e.value===\"time\"&&l(Ne,{label:\"Time\",type:\"datetime-local\",value:n,class:\"grow\"}),l(pn,{label:\"Topic\",value:o,class:\"grow\",options:i})]})}function Oh({to:e,offset:t,time:n}){if(e.value===\"offset\")return t.value;return e.value===\"time\"?`@${new Date(n.value).getTime()}`:e.value}async function Uc(e,t,n){let{value:o}=t.topic;return(await dt(\"POST\",`${ke(\"consumer-groups\",e)}/reset`,{to:Oh(t),dryRun:n,...o===hs?{}:{topics:[{topic:o}]}})).moves}function qc({group:{groupId:e,topics:t},onClose:n}){let o={to:q(\"earliest\"),offset:q(\"0\"),time:q(\"\"),topic:q(hs)},r=q(\"\"),i=q(null),s=q(null),u=o.to.value!==\"time\"||o.time.value!==\"\",f=async()=>{s.value=i.value=null;try{i.value=await Uc(e,o,!0)}catch(m){s.value=hn(m)}};return l(Yt,{title:`Move the positions of ${e}`,action:\"Move\",danger:!0,wide:!0,ready:r.value===e&&u,onSubmit:async()=>void await Uc(e,o,!1),onClose:n,children:[l(\"p\",{children:\"The next member begins where you say: records before that are skipped, records after it are read again.\"}),l(\"div\",{class:\"row end\",children:[l(Ah,{target:o,topics:t}),l(\"button\",{type:\"button\",class:\"button\",disabled:!u,onClick:()=>void f(),children:\"Show what would move\"})]}),s.value!==null&&l(We,{tone:\"bad\",children:s.value}),i.value!==null&&l(Mh,{moves:i.value}),l(Ne,{label:`Type ${e} to confirm`,value:r})]})}function jc({group:{groupId:e},onClose:t}){return l(Cl,{title:\"Delete this group\",name:e,address:ke(\"consumer-groups\",e),list:\"groups\",onClose:t,children:\"Its committed offsets are deleted: consumers that return start as if they had never read anything.\"})}var $h=/^-(.+)-changelog$/;function Nh(e,t,n){let o=n.filter((r)=>r.startsWith(`${e}-`));return t.flatMap((r)=>{if(!r.name.startsWith(e))return[];if(o.some((s)=>r.name.startsWith(`${s}-`)))return[];let i=$h.exec(r.name.slice(e.length))?.[1];return i===void 0?[]:{name:i,changelog:r}})}function Kc({groupId:e}){let t=Nh(e,wt.value,Rt.value.map((n)=>n.groupId));if(t.length===0)return null;return l(z,{title:\"Stores\",flush:!0,children:l(Se,{label:\"Stores\",rows:t,keyOf:({name:n})=>n,columns:[{head:\"Store\",cell:({name:n,changelog:o})=>l(\"a\",{href:pe([\"topics\",o.name]),children:n})},{head:\"Changes\",class:\"number\",cell:({changelog:n})=>we(Me(`in:${n.name}`))},{head:\"Changelog\",class:\"number\",cell:({changelog:n})=>Re(n.sizeBytes)},{head:\"Partitions\",class:\"number\",cell:({changelog:n})=>n.partitions.length}]})})}function kt(e,{everyMs:t,after:n}={}){let o=q(null),r=q(null),i=q(0);return Ct(()=>{if(e===null)return;let s=new AbortController,u=async()=>{try{o.value=await dt(\"GET\",e,void 0,s.signal),r.value=null}catch(m){if(!s.signal.aborted)r.value=hn(m)}};u();let f=t===void 0?void 0:setInterval(u,t);return()=>{s.abort(),clearInterval(f)}},[e,t,n,i.value]),{answer:o.value,problem:r.value,askAgain:()=>i.value++}}var Lh=\"sluice-stream-\";function Yc({group:{groupId:e,assignor:t}}){let n=t.startsWith(Lh)?ke(\"consumer-groups\",e):null,o=kt(n).answer?.topology;if(!o)return null;return l(z,{title:\"Topology\",children:l(\"pre\",{children:o})})}var Zc=\"__sluice_streams\",Dh=5000,Jc=\"10000\",Fh={running:\"good\",failing:\"bad\"},Ih=new URLSearchParams({key:\"instance/\",from:`-${Jc}`,limit:Jc}),Vh=`${ke(\"topics\",Zc,\"records\")}?${Ih}`;function Hh(e){try{return JSON.parse(e??\"null\")}catch{return null}}function Cr({only:e}){let t=oo.value.some(({name:s})=>s===Zc),{answer:n}=kt(t?Vh:null,{everyMs:Dh}),o=new Set(Je.value.filter(({isFenced:s})=>!s).map(({id:s})=>String(s))),i=[...new Map(n?.records.map(({key:s,value:u})=>[s,u]))].flatMap(([s,u])=>{let[,f=\"\",m=\"\"]=s.split(\"/\"),h=o.has(m)&&(e??f)===f?Hh(u):null;return h===null?[]:[{key:s,program:f,broker:m,...h}]}).sort((s,u)=>s.key<u.key?-1:1);if(i.length===0)return null;return l(z,{title:\"Programs on brokers\",flush:!0,children:l(Se,{label:\"Programs on brokers\",rows:i,keyOf:({key:s})=>s,columns:[{head:\"Program\",cell:({program:s})=>l(\"a\",{href:pe([\"groups\",s]),children:s})},{head:\"Broker\",class:\"number\",cell:({broker:s})=>s},{head:\"State\",cell:({state:s})=>l(le,{tone:Fh[s]??\"warn\",children:s})},{head:\"Tasks\",cell:({tasks:s})=>s.join(\", \")},{head:\"Last error\",class:\"wrap\",cell:({reason:s,lastError:u})=>s??u??\"\"}]})})}var Bh={Stable:\"good\",Empty:\"plain\",Dead:\"bad\"};function gs({state:e}){return l(le,{tone:Bh[e]??\"warn\",children:e.replace(/(?<=[a-z])(?=[A-Z])/g,\" \")})}var Gh=[{id:\"name\",head:\"Group\",value:({groupId:e})=>e,cell:({groupId:e})=>l(\"a\",{href:pe([\"groups\",e]),children:e})},{id:\"lag\",head:\"Lag\",class:\"number\",value:({lag:e})=>e,cell:({lag:e})=>J(e)},{id:\"state\",head:\"State\",value:({state:e})=>e,cell:gs},{id:\"members\",head:\"Members\",class:\"number\",value:({members:e})=>e.length},{id:\"topics\",head:\"Topics\",class:\"number\",value:({topics:e})=>e.length},{id:\"out\",head:\"Consumes\",class:\"number\",value:({groupId:e})=>Me(`out:${e}`),cell:({groupId:e})=>we(Me(`out:${e}`))},{id:\"coordinator\",head:\"Coordinator\",class:\"number\",value:({coordinator:e})=>e}];function Qc(){Be.value;let e=Dn(\"find\"),t=Rt.value,n=t.filter(({groupId:o})=>o.toLowerCase().includes(e.value.toLowerCase()));return l(U,{children:[l($e,{title:\"Groups\",lead:`${Ue(t.length,\"group\")}. Lag is how many records a group still has to read.`}),l(\"div\",{class:\"stack\",children:[t.length>0&&l(Ne,{label:\"Find\",type:\"search\",value:e,placeholder:\"part of a name\"}),l(z,{flush:!0,children:t.length===0?l(ie,{title:to.value===null?\"Loading\":\"No groups yet\",children:[l(\"p\",{children:\"Consumers of one group share the partitions of a topic. This one would begin with the first record:\"}),l(\"pre\",{children:\"sluice consume greetings --group my-group --from start\"})]}):n.length===0?l(ie,{title:\"No group matches\"}):l(ul,{label:\"Groups\",rows:n,keyOf:({groupId:o})=>o,columns:Gh,order:\"-lag\"})}),l(Cr,{})]})]})}function zh(e,t,n){return e.members.find(({assigned:r})=>r.some((i)=>i.topic===t&&i.partitions.includes(n)))?.clientId??Mt}function Wh({group:e}){let t=gr.value,n=e.committed.toSorted((o,r)=>o.topic===r.topic?o.partition-r.partition:o.topic<r.topic?-1:1).map((o)=>{let r=t.get(`${o.topic}/${o.partition}`)??-1;return{...o,end:r,lag:r<0?null:Math.max(0,r-o.offset)}});if(n.length===0)return l(ie,{title:\"No committed offsets yet\",children:l(\"p\",{class:\"quiet\",children:\"The group has not committed anything.\"})});return l(Se,{label:\"Positions\",rows:n,keyOf:({topic:o,partition:r})=>`${o}/${r}`,columns:[{head:\"Topic\",cell:({topic:o})=>l(\"a\",{href:pe([\"topics\",o]),children:o})},{head:\"Partition\",class:\"number\",cell:({partition:o})=>o},{head:\"Lag\",class:\"number\",cell:({lag:o})=>J(o)},{head:\"Behind by\",class:\"number\",cell:({topic:o,partition:r,offset:i,lag:s})=>{if(s===0)return\"\";let u=Lt.ageOf(o,r,i);return u===null?\"longer than seen\":Ye(u)}},{head:\"Position\",class:\"number\",cell:({offset:o})=>J(o)},{head:\"End\",class:\"number\",cell:({end:o})=>J(o)},{head:\"Member\",cell:({topic:o,partition:r})=>zh(e,o,r)}]})}function Uh({group:{members:e}}){if(e.length===0)return l(ie,{title:\"No members\",children:l(\"p\",{class:\"quiet\",children:\"Its positions are kept; the next member goes on from there. They can be moved now.\"})});return l(Se,{label:\"Members\",rows:e,keyOf:({memberId:t})=>t,columns:[{head:\"Client\",cell:({clientId:t})=>t},{head:\"Host\",cell:({host:t})=>t},{head:\"Partitions\",cell:({assigned:t})=>t.length===0?\"none\":t.map(({topic:n,partitions:o})=>l(\"div\",{children:[n,\": \",o.join(\", \")]},n))},{head:\"Member id\",class:\"wrap\",cell:({memberId:t})=>l(\"code\",{class:\"small\",children:t})}]})}function qh({group:e}){let{groupId:t,lag:n,members:o,assignor:r,coordinator:i}=e;return l(\"div\",{class:\"stack\",children:[l(An,{items:[{label:\"Lag\",value:qt(n),unit:\"records\"},{label:\"Consumes\",value:we(Me(`out:${t}`))},{label:\"Members\",value:o.length},{label:\"Assignor\",value:r===\"\"?Mt:r,tone:\"words\"},{label:\"Coordinator\",value:`Broker ${i}`}]}),l(z,{title:\"Lag over all partitions\",aside:l(Vn,{}),children:l(Hn,{title:`Lag of ${t}`,format:(s)=>qt(s),steps:\"whole\",lines:[{series:`lag:${t}`,label:\"Lag\",colour:\"--water-2\"}]})}),l(Cr,{only:t}),l(Kc,{groupId:t}),l(Yc,{group:e}),l(z,{title:\"Positions\",flush:!0,children:l(Wh,{group:e})}),l(z,{title:\"Members\",flush:!0,children:l(Uh,{group:e})})]})}function Xc(){Be.value;let[,e=\"\"]=qe.value.path,t=q(null),n=Rt.value.find((u)=>u.groupId===e),o={label:\"Groups\",href:\"#/groups\"};if(n===void 0)return l(U,{children:[l($e,{title:e,crumb:o}),l(\"div\",{class:\"stack\",children:[l(z,{children:l(ie,{title:to.value===null?\"Loading\":\"There is no such group\",children:l(\"p\",{class:\"quiet\",children:[\"It may have been deleted, or its positions have expired. \",l(\"a\",{href:\"#/groups\",children:\"All groups\"})]})})}),l(Cr,{only:e})]})]});let r=()=>t.value=null,i=n.members.length>0,s=l(\"span\",{class:\"row\",children:[l(gs,{state:n.state}),i&&l(\"span\",{class:\"small\",children:\"Its offsets can be reset when it has no members.\"})]});return l(U,{children:[l($e,{title:e,crumb:o,lead:s,children:[l(\"button\",{type:\"button\",class:\"button\",disabled:i,onClick:()=>t.value=\"reset\",children:\"Move positions\"}),l(\"button\",{type:\"button\",class:\"button danger\",disabled:i,onClick:()=>t.value=\"delete\",children:\"Delete\"})]}),t.value===\"reset\"&&l(qc,{group:n,onClose:r}),t.value===\"delete\"&&l(jc,{group:n,onClose:r}),l(qh,{group:n})]})}var ys={stop:{label:\"Stop\",effect:\"It is told to end (SIGTERM). It hands its leaderships over first, so clients hardly notice.\",isHarsh:!1},start:{label:\"Start\",effect:\"It comes back with the data it had, catches up, and joins the ISRs again.\",isHarsh:!1},restart:{label:\"Restart\",effect:\"It is stopped in order and started again, as in a rolling upgrade.\",isHarsh:!1},kill:{label:\"Kill\",effect:\"It dies at once (SIGKILL), as in a power cut. Its partitions have no leader until the controller elects others.\",isHarsh:!0},isolate:{label:\"Isolate\",effect:\"Nothing passes between it and the other nodes any more, while clients still reach it. The others fence it; what it led is led elsewhere, and writes to it are refused.\",isHarsh:!0},heal:{label:\"Heal\",effect:\"Its connections to the other nodes work again.\",isHarsh:!1},fence:{label:\"Freeze\",effect:\"The process stands still (SIGSTOP), as in a very long pause. It sends no heartbeats, so the controller fences it.\",isHarsh:!0},unfence:{label:\"Thaw\",effect:\"The process goes on. It finds out what it missed and takes part again.\",isHarsh:!1}};function jh({node:e,action:t,onDone:n,onClose:o}){let{label:r,effect:i,isHarsh:s}=ys[t],u=async()=>{await dt(\"POST\",ke(\"demo\",\"nodes\",e.id,t)),n()};return l(Yt,{title:`${r} node ${e.id}?`,action:`${r} node ${e.id}`,danger:s,onSubmit:u,onClose:o,children:l(\"p\",{children:i})})}function Kh({node:e}){if(!e.isRunning)return l(le,{tone:\"bad\",children:\"Stopped\"});if(e.actions.includes(\"unfence\"))return l(le,{tone:\"warn\",children:\"Frozen\"});if(e.isIsolated)return l(le,{tone:\"warn\",children:\"Isolated\"});return l(le,{tone:\"good\",children:\"Runs\"})}function Yh({node:e,choose:t}){let n=Je.value.find(({id:o})=>o===e.id);return l(\"article\",{class:\"broker\",\"aria-label\":`Node ${e.id}`,children:[l(\"div\",{class:\"row\",children:[l(\"h2\",{class:\"broker-name\",children:[\"Node \",e.id]}),n?.isActiveController&&!Io.value&&l(le,{tone:\"accent\",children:\"Active controller\"})]}),l(\"dl\",{class:\"facts\",children:[l(\"dt\",{children:\"Process\"}),l(\"dd\",{children:l(Kh,{node:e})}),l(\"dt\",{children:\"In the cluster\"}),l(\"dd\",{children:n===void 0||Io.value?\"not known now\":l(Ii,{broker:n})}),l(\"dt\",{children:\"Leads\"}),l(\"dd\",{children:Io.value?\"not known now\":Ue(n?.leaders??0,\"partition\")})]}),l(\"div\",{class:\"row\",children:e.actions.map((o)=>l(\"button\",{type:\"button\",class:`button compact ${ys[o].isHarsh?\"danger\":\"\"}`,onClick:()=>t(o),children:[ys[o].label,l(\"span\",{class:\"hidden\",children:[\"node \",e.id]})]},o))})]})}var Jh=1000;function ef(){let{answer:e,problem:t,askAgain:n}=kt(\"/demo/nodes\",{everyMs:Jh}),o=q(null);return l(U,{children:[l($e,{title:\"Failure laboratory\",lead:\"This cluster is a demo on your machine: break it and watch. Producers and consumers go on all the while.\"}),o.value!==null&&l(jh,{...o.value,onDone:n,onClose:()=>o.value=null}),l(\"div\",{class:\"stack\",children:[t&&l(We,{tone:\"bad\",children:t}),e===null?l(z,{children:l(ie,{title:\"Loading\"})}):l(\"div\",{class:\"rack-brokers\",children:e.nodes.map((r)=>l(Yh,{node:r,choose:(i)=>o.value={node:r,action:i}},r.id))}),l(cl,{})]})]})}function Zh({span:e}){if(e.kind===\"text\")return l(U,{children:e.text});if(e.kind===\"code\")return l(\"code\",{children:e.text});let t=/^([\\w-]+)\\.md(#.*)?$/.exec(e.target)?.[1];if(t!==void 0)return l(\"a\",{href:pe([\"manual\",t]),children:e.text});return e.target.startsWith(\"http\")?l(\"a\",{href:e.target,children:e.text}):l(U,{children:e.text})}function Mr(e){return e.map((t,n)=>l(Zh,{span:t},n))}function tf(e){return e.map((t,n)=>l(Qh,{block:t},n))}function Qh({block:e}){switch(e.kind){case\"heading\":return e.level===2?l(\"h2\",{children:Mr(e.text)}):l(\"h3\",{children:Mr(e.text)});case\"paragraph\":return l(\"p\",{children:Mr(e.text)});case\"code\":return l(\"pre\",{tabIndex:0,children:e.text});case\"list\":{let t=e.items.map((n,o)=>l(\"li\",{children:tf(n)},o));return e.isNumbered?l(\"ol\",{children:t}):l(\"ul\",{children:t})}case\"table\":return l(Vo,{label:e.heads.map(nf).join(\", \"),heads:e.heads.map((t,n)=>l(\"th\",{children:Mr(t)},n)),children:e.rows.map((t,n)=>l(\"tr\",{children:t.map((o,r)=>l(\"td\",{children:Mr(o)},r))},n))})}}function nf(e){return e.map((t)=>t.text).join(\"\")}function Xh(){let{answer:e,problem:t}=kt(\"/dashboard/manual\");return l(U,{children:[l($e,{title:\"Manual\",lead:\"The same pages as in a terminal: sluice help PAGE.\"}),t&&l(We,{tone:\"bad\",children:t}),e&&l(z,{flush:!0,children:l(Vo,{label:\"Pages of the manual\",children:e.map(({name:n,brief:o})=>l(\"tr\",{children:[l(\"td\",{children:l(\"a\",{href:pe([\"manual\",n]),children:n})}),l(\"td\",{children:o})]},n))})})]})}function eg({name:e}){let{answer:t,problem:n}=kt(`/dashboard/manual${ke(e)}`);if(n)return l(We,{tone:\"bad\",children:n});if(t===null)return null;let[o,...r]=t;return l(U,{children:[l($e,{title:o?.kind===\"heading\"?nf(o.text):e,crumb:{label:\"Manual\",href:pe([\"manual\"])}}),l(z,{children:l(\"article\",{class:\"prose\",children:tf(r)})})]})}function of(){let e=qe.value.path[1];return e===void 0?l(Xh,{}):l(eg,{name:e},e)}var tg=6;function rf(){Be.value;let e=wt.value.filter(({isInternal:n})=>!n).map((n)=>({...n,now:Me(`in:${n.name}`)})).sort((n,o)=>o.now-n.now||o.sizeBytes-n.sizeBytes).slice(0,tg);if(e.length===0)return l(ie,{title:\"No topics yet\",children:l(\"p\",{class:\"quiet\",children:\"A topic appears when it is created or a client produces to it.\"})});let t=Math.max(1,...e.map(({now:n})=>n));return l(Se,{label:\"Busiest topics\",rows:e,keyOf:({name:n})=>n,columns:[{head:\"Topic\",cell:({name:n})=>l(\"a\",{href:pe([\"topics\",n]),children:n})},{head:\"Records in\",class:\"number\",cell:({now:n})=>we(n)},{head:\"Share of the busiest\",class:\"bar-cell\",isHeadHidden:!0,cell:({now:n})=>l(jr,{share:n/t,label:`${Math.round(n/t*100)} % of the busiest`})},{head:\"Size\",class:\"number\",cell:({sizeBytes:n})=>Re(n)}]})}var ng=8;function lf(){Be.value;let e=ut.value?.local??null;if(e===null||e.windowMs===0)return l(z,{title:\"Requests\",children:l(ie,{title:\"Loading\"})});let{nodeId:t,apis:n,process:o,uptimeMs:r}=e,i=n.toSorted((u,f)=>f.requestsPerSecond-u.requestsPerSecond).slice(0,ng),s=`up ${Ye(r)}, ${Math.round(o.cpuPercent)} % of a core, ${Re(o.residentBytes)} of memory, event loop ${Ye(o.maxLoopDelayMs)} late at most`;return l(z,{title:`Requests to broker ${t}`,flush:!0,aside:s,children:l(Se,{label:`Requests to broker ${t}`,rows:i,keyOf:({name:u})=>u,columns:[{head:\"API\",cell:({name:u})=>u},{head:\"Requests\",class:\"number\",cell:(u)=>we(u.requestsPerSecond)},{head:\"Errors\",class:\"number\",cell:({errorsPerSecond:u})=>u>0?we(u):J(0)},{head:\"p50\",class:\"number\",cell:({p50Ms:u})=>Ye(u)},{head:\"p95\",class:\"number\",cell:({p95Ms:u})=>Ye(u)},{head:\"p99\",class:\"number\",cell:({p99Ms:u})=>Ye(u)}]})})}var og=10,vs=5;function rg({holds:e}){if(e.length===0)return l(\"span\",{class:\"quiet\",children:\"nobody\"});return l(U,{children:[e.slice(0,vs).map(({topic:t,partition:n,offset:o,waiting:r})=>l(\"div\",{children:[l(\"a\",{href:pe([\"topics\",t]),children:[t,\"-\",n]}),\" at offset \",J(o),\",\",\" \",Ue(r,\"record\"),\" before the end\"]},`${t}/${n}`)),e.length>vs&&l(\"div\",{children:[\"and \",Ue(e.length-vs,\"partition\"),\" more\"]})]})}function lg({transaction:{transactionalId:e,producerId:t}}){if(e!==null)return l(U,{children:e});return l(U,{children:[\"producer \",t,\" \",l(le,{tone:\"bad\",children:\"without a coordinator\"})]})}function Ml({topic:e}){let t=ut.value?.atMs??0,n=tl.value.flatMap((o)=>{let r=o.holds.filter((i)=>e===void 0||i.topic===e);return e!==void 0&&r.length===0?[]:[{...o,holds:r}]});if(n.length===0)return null;return l(z,{title:\"Open transactions\",flush:!0,aside:Ue(n.length,\"transaction\"),children:l(Se,{label:\"Open transactions\",rows:n.slice(0,og),keyOf:({producerId:o})=>o,columns:[{head:\"Transaction\",cell:(o)=>l(lg,{transaction:o})},{head:\"Open for\",class:\"number\",cell:({startMs:o})=>Ye(Math.max(0,t-o))},{head:\"Aborted after\",class:\"number\",cell:({timeoutMs:o})=>o<0?\"never\":Ye(o)},{head:\"Partitions where read_committed waits\",cell:({holds:o})=>l(rg,{holds:o})}]})})}function ig(){let e=il.value,t=Je.value;if(e.length===0){let n=t.length===1?\"The broker serves\":`All ${t.length} brokers serve`,o=oo.value.flatMap(({isInternal:i,partitions:s})=>s.map(()=>({isInternal:i}))),r=`; ${ll(\"partition\",o)}, every replica in sync`;return l(U,{children:[n,o.length>0&&r,\".\"]})}return l(\"span\",{class:\"row\",children:e.map(({tone:n,text:o,href:r})=>l(\"a\",{href:r,children:l(le,{tone:n,children:o})},o))})}function sg(){Be.value;let{value:e}=ut,t=wt.value,n=Je.value.filter(({isFenced:s})=>!s).length,o=Je.value.length,r=t.reduce((s,{sizeBytes:u})=>s+u,0),i=Rt.value.reduce((s,u)=>s+u.lag,0);return l(An,{items:[{label:\"Brokers serving\",value:n,unit:`of ${o}`,tone:n<o?\"warn\":void 0},{label:\"Records in\",value:we(Me(\"in\"))},{label:\"Records to groups\",value:we(Me(\"out\"))},{label:\"Lag of all groups\",value:qt(i)},{label:\"Stored, one copy\",value:Re(r)},{label:\"Clients here\",value:J(e?.local?.totals.connections)}]})}function ag(){let e=Rt.value.toSorted((t,n)=>n.lag-t.lag).slice(0,6);if(e.length===0)return l(ie,{title:\"No consumer groups\",children:l(\"p\",{class:\"quiet\",children:\"A group appears when its first member joins or commits an offset.\"})});return l(Se,{label:\"Groups by lag\",rows:e,keyOf:({groupId:t})=>t,columns:[{head:\"Group\",cell:({groupId:t})=>l(\"a\",{href:pe([\"groups\",t]),children:t})},{head:\"Lag\",class:\"number\",cell:({lag:t})=>J(t)},{head:\"State\",cell:({state:t})=>t},{head:\"Members\",class:\"number\",cell:({members:t})=>t.length}]})}var ug=[{title:\"Records a second\",aside:()=>\"whole cluster\",format:we,lines:[{series:\"in\",label:\"Produced\",colour:\"--water\"},{series:\"out\",label:\"Consumed by groups\",colour:\"--water-2\"}]},{title:\"Bytes a second\",aside:(e)=>`broker ${e}`,format:uu,steps:\"binary\",lines:[{series:\"bytesIn\",label:\"In\",colour:\"--water\"},{series:\"bytesOut\",label:\"Out\",colour:\"--water-2\"}]},{title:\"Time to produce\",aside:(e)=>`broker ${e}`,format:Ye,filled:!1,lines:[{series:\"produceP50\",label:\"p50\",colour:\"--water\"},{series:\"produceP99\",label:\"p99\",colour:\"--gold\"}]},{title:\"Time to fetch\",aside:(e)=>`broker ${e}, waiting for records included`,format:Ye,filled:!1,lines:[{series:\"fetchP50\",label:\"p50\",colour:\"--water\"},{series:\"fetchP99\",label:\"p99\",colour:\"--gold\"}]}];function sf(){let e=xe.value!==null&&wt.value.every(({isInternal:n})=>n),t=xe.value?.nodeId??Mt;return l(U,{children:[l($e,{title:\"Overview\",lead:xe.value===null?\"Loading.\":l(ig,{}),children:l(Vn,{})}),l(\"div\",{class:\"stack\",children:[l(sg,{}),e&&l(Ho,{}),l(Ml,{}),l(\"div\",{class:\"grid\",children:[ug.map(({aside:n,...o})=>l(z,{title:o.title,aside:n(t),children:l(Hn,{...o})},o.title)),l(z,{title:\"Busiest topics\",flush:!0,aside:l(\"a\",{href:\"#/topics\",children:\"all topics\"}),children:l(rf,{})}),l(z,{title:\"Groups by lag\",flush:!0,aside:l(\"a\",{href:\"#/groups\",children:\"all groups\"}),children:l(ag,{})})]}),l(lf,{})]})]})}function bs({partition:e}){return l(\"span\",{class:\"gates\",children:e.replicas.map((t)=>l(al,{partition:e,broker:t,children:[t,l(\"span\",{class:\"hidden\",children:_r[wr(e,t)]})]},t))})}function af({topic:{partitions:e}}){let t=new Set(e.map(({remote:n})=>n?.failure??\"\").filter((n)=>n!==\"\"));return l(U,{children:[...t].map((n)=>l(We,{tone:\"bad\",children:[\"Remote storage fails, and the disk keeps what is not copied: \",n]},n))})}var cg=[{head:\"Partition\",cell:({topic:e,index:t})=>l(\"a\",{href:pe([\"topics\",e,\"records\"],{partition:String(t)}),children:t})},{head:\"Leader\",cell:({leader:e})=>e<0?\"none\":`Broker ${e}`},{head:\"Replicas\",cell:(e)=>l(bs,{partition:e})},{head:\"Epoch\",class:\"number\",cell:({leaderEpoch:e})=>e},{head:\"First offset\",class:\"number\",cell:({start:e})=>J(e)},{head:\"High watermark\",class:\"number\",cell:({end:e})=>J(e)},{head:\"In\",class:\"number\",cell:({topic:e,index:t})=>we(Me(`in:${e}/${t}`))}],uf=({sizeBytes:e})=>Re(e),fg=[{head:\"On disk\",class:\"number\",cell:uf},{head:\"In remote storage\",class:\"number\",cell:({remote:e})=>Re(e?.sizeBytes)},{head:\"Not copied yet\",class:\"number\",cell:({remote:e})=>Re(e?.copyLagBytes)}];function cf({topic:{name:e,partitions:t}}){let o=t.some(({remote:r})=>r!==null)?fg:[{head:\"Size\",class:\"number\",cell:uf}];return l(Se,{label:`Partitions of ${e}`,rows:t,keyOf:({index:r})=>r,columns:[...cg,...o]})}var ff=[\"--water\",\"--water-2\",\"--gold\",\"--good\",\"--bad\"];function dg(){let{value:e}=ut,t=e?.quorum??null;if(e===null)return l(ie,{title:\"Loading\"});if(t===null)return l(\"div\",{class:\"body\",children:l(We,{tone:\"bad\",children:\"No active controller answers. Partitions go on serving as they are; nothing can be created, elected or changed until a majority of the voters is there again.\"})});let n=({id:o},r)=>{if(o===t.leaderId)return\"\";return r<0?\"never\":`${Ye(Math.max(0,e.atMs-r))} ago`};return l(Se,{label:\"Voters and observers\",rows:t.replicas,keyOf:({id:o})=>o,columns:[{head:\"Node\",cell:({id:o})=>`Node ${o}`},{head:\"Role\",cell:({id:o,isVoter:r})=>o===t.leaderId?l(le,{tone:\"accent\",children:\"Leader\"}):l(le,{children:r?\"Voter\":\"Observer\"})},{head:\"Log end offset\",class:\"number\",cell:({logEndOffset:o})=>J(o)},{head:\"Behind\",class:\"number\",cell:({lag:o})=>J(o)},{head:\"Last fetch\",cell:(o)=>n(o,o.lastFetchMs)},{head:\"Last caught up\",cell:(o)=>n(o,o.lastCaughtUpMs)}]})}function pg(){let e=new Map(rl.value.map(({topic:o,index:r,leader:i})=>[`${o}/${r}`,i])),t=Map.groupBy((Ln.value?.replicas??[]).filter(({broker:o,topic:r,partition:i})=>e.get(`${r}/${i}`)!==o),({broker:o})=>o),n=Je.value.map(({id:o,dataBytes:r})=>{let i=(t.get(o)??[]).map(({lag:s})=>Math.max(0,s));return{id:o,dataBytes:r,lags:i}});return l(Se,{label:\"Followers by broker\",rows:n,keyOf:({id:o})=>o,columns:[{head:\"Broker\",cell:({id:o})=>`Broker ${o}`},{head:\"Follows\",class:\"number\",cell:({lags:o})=>J(o.length)},{head:\"Behind\",class:\"number\",cell:({lags:o})=>J(o.filter((r)=>r>0).length)},{head:\"Lag\",class:\"number\",cell:({lags:o})=>J(o.reduce((r,i)=>r+i,0))},{head:\"Most of one\",class:\"number\",cell:({lags:o})=>J(Math.max(0,...o))},{head:\"Logs\",class:\"number\",cell:({dataBytes:o})=>Re(o)}]})}function mg(){let e=rl.value.filter(({health:t})=>t!==\"well\").slice(0,100);if(e.length===0)return l(ie,{title:\"Every replica is in sync\"});return l(Se,{label:\"Partitions that are not in sync\",rows:e,keyOf:({topic:t,index:n})=>`${t}/${n}`,columns:[{head:\"Partition\",cell:({topic:t,index:n})=>l(\"a\",{href:pe([\"topics\",t]),children:[t,\"-\",n]})},{head:\"State\",cell:({health:t})=>l(le,{tone:t===\"under-replicated\"?\"warn\":\"bad\",children:t.replaceAll(\"-\",\" \")})},{head:\"Replicas\",cell:(t)=>l(bs,{partition:t})},{head:\"Leader epoch\",class:\"number\",cell:({leaderEpoch:t})=>t}]})}function df(){Be.value;let e=ut.value?.quorum??null,t=(e?.replicas??[]).filter(({id:n})=>n!==e?.leaderId);return l(U,{children:[l($e,{title:\"Quorum and replication\",lead:\"The metadata log is agreed on by a majority of the voters (KRaft); partitions are copied from their leaders.\"}),l(\"div\",{class:\"stack\",children:[l(An,{items:[{label:\"Leader\",value:e===null?\"none\":`Node ${e.leaderId}`,tone:e?void 0:\"bad\"},{label:\"Epoch\",value:J(e?.leaderEpoch)},{label:\"High watermark\",value:J(e?.highWatermark)},{label:\"Applied here\",value:J(ut.value?.metadataOffset)}]}),l(z,{title:\"Voters and observers\",flush:!0,children:l(dg,{})}),t.length>0&&l(z,{title:\"Lag in the metadata log, in records\",aside:l(Vn,{}),children:l(Hn,{title:\"Lag in the metadata log, in records\",format:(n)=>J(n),height:110,steps:\"whole\",filled:!1,lines:t.slice(0,ff.length).map(({id:n},o)=>({series:`quorumLag:${n}`,label:`Node ${n}`,colour:ff[o]}))})}),l(z,{title:\"Followers\",flush:!0,children:l(pg,{})}),l(z,{title:\"Partitions not in sync\",flush:!0,children:l(mg,{})})]})]})}function hg({headers:e}){let t=(n,o)=>e.value=e.value.map((r,i)=>i===n?{...r,...o}:r);return l(\"fieldset\",{class:\"field\",children:[l(\"legend\",{class:\"label\",children:\"Headers\"}),e.value.map(({key:n,value:o},r)=>l(\"div\",{class:\"header-row\",children:[[\"key\",\"value\"].map((i)=>l(\"input\",{class:\"input mono\",autocomplete:\"off\",spellcheck:!1,\"aria-label\":`${i===\"key\"?\"Name\":\"Value\"} of header ${r+1}`,placeholder:i===\"key\"?\"name\":\"value\",value:i===\"key\"?n:o,onInput:(s)=>t(r,{[i]:s.currentTarget.value})},i)),l(\"button\",{type:\"button\",class:\"button compact\",\"aria-label\":`Remove header ${r+1}`,onClick:()=>e.value=e.value.filter((i,s)=>s!==r),children:\"✕\"})]},r)),l(\"div\",{children:l(\"button\",{type:\"button\",class:\"button compact\",onClick:()=>e.value=[...e.value,{key:\"\",value:\"\"}],children:\"Add a header\"})})]})}function gg(e){try{return Do(e)}catch(t){throw Error(`The value is not JSON: ${hn(t)}`)}}function pf({topic:e,onClose:t}){let n=`${e.name}-value`,{answer:o}=kt(`/subjects?${new URLSearchParams({subjectPrefix:n})}`),r=o?.includes(n)===!0,i=q(!0),s=q(\"\"),u=q(\"\"),f=q(\"\"),m=q([]),h=q(null),g=async()=>(h.value=await dt(\"POST\",`${ke(\"topics\",e.name)}/produce`,{...s.value===\"\"?{}:{key:s.value},...r&&i.value?{value:gg(u.value),valueSchema:{subject:n}}:{value:u.value},headers:m.value.filter((b)=>b.key!==\"\"||b.value!==\"\"),...f.value===\"\"?{}:{partition:Number(f.value)}}),u.value=\"\",\"stay\");return l(Yt,{title:`Send a record to ${e.name}`,action:\"Send\",onSubmit:g,onClose:t,children:[l(Ne,{label:\"Key\",value:s,hint:\"Decides the partition; optional\"}),l(sl,{label:\"Value\",value:u,placeholder:'{\"id\": 7, \"state\": \"paid\"}'}),r&&l(_n,{label:`Write the value with the schema ${n}`,value:i}),l(hg,{headers:m}),l(pn,{label:\"Partition\",value:f,options:[[\"\",\"by the key\"],...e.partitions.map(({index:b})=>[String(b),String(b)])]}),h.value!==null&&l(We,{tone:\"good\",children:[\"Stored in partition \",h.value.partition,\" at offset \",h.value.offset??\"?\",\".\"]})]})}function Rl({timestamp:e,decodedKey:t,decodedValue:n,...o}){return{...o,timestamp:Ua(e)??-1,...t===void 0?{}:{decodedKey:hr(t)},...n===void 0?{}:{decodedValue:hr(n)}}}function El(e,t){return t===\"key\"?e.decodedKey:e.decodedValue}var yg=422;async function mf(e,t,n,{limit:o,readAs:r}){let i=async(s)=>{let u=new URLSearchParams({offset:s,limit:String(o),...r}),f=`${ke(\"topics\",e,\"partitions\",t)}/consume?${u}`,m=await dt(\"GET\",f);return{...m,records:m.records.map(Rl)}};try{return await i(n)}catch(s){if(!(s instanceof Fo&&s.status===yg&&/^\\d+$/.test(n)))throw s;let f=await i(\"latest\");return Number(n)<f.startOffset?await i(String(f.startOffset)):f}}class _s{found=[];scanned=0;#e;#t;#n;constructor(e,t){this.#e=e,this.#t=t,this.#n=e.partitions.map((n)=>({partition:n,range:null,isDone:!1}))}get isDone(){return this.#n.every(({isDone:e})=>e)}async run(e,t){let{wanted:n}=this.#e,o=this.scanned,r=this.found.length;while(!this.isDone&&!e.aborted)if(await Promise.all(this.#n.filter(({isDone:i})=>!i).map((i)=>this.#l(i))),this.#u(),t(),this.found.length-r>=n||this.scanned-o>=20000)return}get#o(){return this.#e.from===\"newest\"}get#r(){let{key:e,value:t,wanted:n,partitions:o}=this.#e;return e===\"\"&&t===\"\"?Math.max(1,Math.ceil(n/o.length)):500}async#l(e){let t=this.#r;if(this.#o)await this.#s(e,t);else await this.#i(e,t)}async#i(e,t){let n=e.range===null?this.#e.from:String(e.range.low),o=await this.#t(e.partition,n,t);this.#a(o.records),e.range={low:o.nextOffset,high:o.endOffset},e.isDone=o.nextOffset>=o.endOffset||o.records.length===0}async#s(e,t){if(e.range===null){let s=await this.#t(e.partition,\"latest\",1);e.range={low:s.startOffset,high:s.endOffset}}let{low:n,high:o}=e.range,r=Math.max(n,o-t),i=r;while(i<o){let s=await this.#t(e.partition,String(i),o-i);if(this.#a(s.records.filter(({offset:u})=>u<o)),s.nextOffset<=i)break;i=s.nextOffset}e.range={low:n,high:r},e.isDone=r<=n}#a(e){this.scanned+=e.length,this.found.push(...e.filter(ws(this.#e)))}#u(){let e=this.#o?-1:1;this.found.sort((t,n)=>e*(Number(t.timestamp>n.timestamp)-Number(t.timestamp<n.timestamp)||t.partition-n.partition||t.offset-n.offset))}}function ws({key:e,value:t}){let[n,o]=[e.toLowerCase(),t.toLowerCase()];return(r)=>(Al(r.key,n)||Al(r.decodedKey,n))&&(Al(r.value,o)||Al(r.decodedValue,o))}function Al(e,t){return t===\"\"||typeof e===\"string\"&&e.toLowerCase().includes(t)}var vg=200,bg=250;class Ss{found=[];scanned=0;#e;#t;constructor({topic:e,partitions:t,readAs:n,onRecords:o,onProblem:r,...i}){let s=ws(i),u=new URLSearchParams({from:\"latest\",partition:t.join(\",\"),...n}),f=this.#e=new EventSource(eo(`${ke(\"topics\",e)}/stream?${u}`));f.addEventListener(\"record\",(m)=>{let h=Rl(Do(m.data));if(this.scanned++,s(h))this.found.unshift(h);if(this.found.length>vg)this.found.pop();this.#t??=setTimeout(()=>{this.#t=void 0,o()},bg)}),f.addEventListener(\"problem\",(m)=>{let{detail:h}=JSON.parse(m.data);this.close(),r(h??\"The stream ended.\")}),f.onerror=()=>{if(f.readyState===EventSource.CLOSED)r(\"The broker does not let this topic be followed now.\")}}close(){clearTimeout(this.#t),this.#e.close()}}var _g=50,Rr=\"all\",Ol=\"follow\",hf=\"newest\",wg=[\"partition\",\"from\",\"offset\",\"key\",\"value\",\"keyAs\",\"valueAs\"];function Sg(e){let t=new Date(e??NaN);if(Number.isNaN(t.getTime()))return\"\";return new Date(t.getTime()-t.getTimezoneOffset()*60000).toISOString().slice(0,19)}class ks{partition=de(Rr);from=de(hf);offset=de(\"0\");time=de(\"\");key=de(\"\");value=de(\"\");keyAs=de(\"\");valueAs=de(\"\");isBusy=de(!1);problem=de(null);changes=de(0);#e;#t=null;#n=null;#o=new AbortController;constructor(e,t){this.#e=e;for(let n of wg)this[n].value=t.get(n)??this[n].value;this.time.value=Sg(t.get(\"time\"))}get inAddress(){let{from:{value:e},partition:t,key:n,value:o,offset:r}=this,i=new Date(this.time.value).getTime();return{partition:t.value===Rr?null:t.value,from:e===hf?null:e,offset:e===\"offset\"?r.value:null,time:e===\"time\"&&!Number.isNaN(i)?new Date(i).toISOString():null,key:n.value||null,value:o.value||null,keyAs:this.keyAs.value||null,valueAs:this.valueAs.value||null}}get found(){return(this.#n??this.#t)?.found??[]}get scanned(){return(this.#n??this.#t)?.scanned??0}get isFollowing(){return this.#n!==null}get isDone(){return this.#n===null&&this.#t?.isDone!==!1}async start(e){this.stop();let{value:t}=this.partition,o={partitions:t===Rr?Array.from({length:e},(i,s)=>s):[Number(t)],key:this.key.value,value:this.value.value};if(this.problem.value=null,this.#t=null,this.#n=null,this.from.value===Ol)return this.#r(o);let r=this.#l;this.#t=new _s({...o,from:this.#i,wanted:_g},(i,s,u)=>mf(this.#e,i,s,{limit:u,readAs:r})),await this.resume()}async resume(){let{signal:e}=this.#o=new AbortController;this.isBusy.value=!0,this.problem.value=null;try{await this.#t?.run(e,()=>!e.aborted&&this.changes.value++)}catch(t){if(!e.aborted)this.problem.value=hn(t)}finally{if(this.#o.signal===e)this.isBusy.value=!1}}stop(){this.#o.abort(),this.#n?.close(),this.isBusy.value=!1}#r(e){this.isBusy.value=!0,this.#n=new Ss({...e,topic:this.#e,readAs:this.#l,onRecords:()=>this.changes.value++,onProblem:(t)=>{this.problem.value=t,this.isBusy.value=!1}}),this.changes.value++}get#l(){let e=Object.entries({keyAs:this.keyAs.value,valueAs:this.valueAs.value});return Object.fromEntries(e.filter(([,t])=>t!==\"\"))}get#i(){if(this.from.value===\"offset\")return this.offset.value===\"\"?\"0\":this.offset.value;if(this.from.value!==\"time\")return this.from.value;let e=new Date(this.time.value).getTime();return Number.isNaN(e)?\"earliest\":`@${e}`}}var gf=/[\\p{Cc}\\p{Bidi_Control}\\p{Zl}\\p{Zp}]/gu,kg={\"\\n\":\"\\\\n\",\"\\r\":\"\\\\r\",\"\\t\":\"\\\\t\"};function yf(e){return kg[e]??`\\\\u${e.charCodeAt(0).toString(16).padStart(4,\"0\")}`}function $l(e){return e.replace(gf,yf)}function Jo(e){return e.replace(gf,(t)=>t===`\n`||t===\"\\t\"?t:yf(t))}var xg=/\"(?:[^\"\\\\]|\\\\.)*\"|-?\\d[\\d.eE+-]*|true|false|null|[{}[\\],:]|\\s+/gy;function vf(e){if(e.length>200000||!/^\\s*[[{]/.test(e))return!1;try{return JSON.parse(e),!0}catch{return!1}}function bf(e){let t=[],n=e.match(xg)?.filter((s)=>s.trim()!==\"\")??[],o=0,r=(s,u)=>t.push({kind:s,text:u}),i=()=>r(\"mark\",`\n${\"  \".repeat(o)}`);for(let[s,u]of n.entries()){let f=n[s+1];if(u===\"{\"||u===\"[\"){let m=f===\"}\"||f===\"]\";if(o+=m?0:1,r(\"mark\",u),!m)i()}else if(u===\"}\"||u===\"]\"){let m=n[s-1];if(m!==\"{\"&&m!==\"[\")o--,i();r(\"mark\",u)}else if(u===\",\")r(\"mark\",u),i();else if(u===\":\")r(\"mark\",\": \");else r(Tg(u,f),u)}return t}function Tg(e,t){if(e.startsWith('\"'))return t===\":\"?\"name\":\"text\";return/^[tfn]/.test(e)?\"word\":\"number\"}function Nl({text:e,base64:t}){if(t!==void 0)return l(U,{children:[l(\"p\",{class:\"quiet small\",children:\"Not text; shown as base64.\"}),l(\"pre\",{children:t})]});if(e===null||e===void 0)return l(\"p\",{class:\"quiet\",children:\"null\"});if(e===\"\")return l(\"p\",{class:\"quiet\",children:\"empty\"});if(!vf(e))return l(\"pre\",{children:Jo(e.replaceAll(`\\r\n`,`\n`))});return l(\"pre\",{class:\"json\",children:bf(e).map(({kind:n,text:o},r)=>n===\"mark\"?o:l(\"span\",{class:n,children:Jo(o)},r))})}var Pg={AVRO:\"Avro\",JSON:\"JSON Schema\",PROTOBUF:\"Protobuf\"};function xs({record:e,part:t}){let n=t===\"key\"?\"Key\":\"Value\",o=El(e,t),r=e[`${t}Schema`],i=e[`${t}Problem`],s=l(\"div\",{children:[l(\"h3\",{children:n}),i!==void 0&&l(We,{children:$l(i)}),o===void 0?l(Nl,{text:e[t],base64:e[`${t}Base64`]}):l(Nl,{text:o,base64:void 0})]});if(r===void 0)return s;return l(\"div\",{class:\"grid\",children:[s,l(Cg,{schema:r,title:`Schema of the ${t}`})]})}function Cg({schema:{type:e,id:t,subject:n,version:o},title:r}){let i=`${ke(\"subjects\",n,\"versions\",o)}?deleted=true`,{answer:s,problem:u}=kt(i);return l(\"div\",{children:[l(\"h3\",{children:r}),l(\"p\",{class:\"quiet small\",children:[l(\"span\",{class:\"mono\",children:n}),\", version \",o,\" · \",Pg[e]??e,\" · id \",t]}),u&&l(\"p\",{class:\"quiet\",children:u}),s&&l(Nl,{text:s.schema,base64:void 0})]})}var Mg=160;function _f(e,t){let n=e[`${t}Base64`],o=n===void 0?e[t]??\"null\":`base64 ${n}`;return Jo((El(e,t)??o).slice(0,Mg).replaceAll(`\\r\n`,`\n`))}function Rg(e){return getSelection()?.isCollapsed!==!1&&e.target.closest(\"button, a\")===null}function Eg({partition:e,offset:t}){let n={partition:String(e),from:\"offset\",offset:String(t)};return pe(qe.value.path,n)}function Ag({record:e}){let t=q(!1),n=()=>t.value=!t.value,{partition:o,offset:r,headers:i}=e;return l(U,{children:[l(\"tr\",{class:`record ${t.value?\"open\":\"\"}`,onClick:(s)=>Rg(s)&&n(),children:[l(\"td\",{children:l(\"button\",{type:\"button\",class:\"expand\",\"aria-expanded\":t.value,\"aria-label\":`Record ${r} of partition ${o}`,onClick:n,children:t.value?\"▾\":\"▸\"})}),l(\"td\",{class:\"number partition\",children:o}),l(\"td\",{class:\"number\",children:J(r)}),l(\"td\",{class:\"time\",children:$i(e.timestamp)}),l(\"td\",{class:\"mono clip key\",children:_f(e,\"key\")}),l(\"td\",{class:\"mono clip value\",children:_f(e,\"value\")})]}),t.value&&l(\"tr\",{class:\"detail\",children:l(\"td\",{colSpan:6,children:l(\"div\",{class:\"stack\",children:[l(\"p\",{class:\"quiet small\",children:[\"Partition \",o,\", offset \",J(r),\", \",$i(e.timestamp),\" ·\",\" \",l(\"a\",{href:Eg(e),children:\"link to this record\"})]}),l(xs,{record:e,part:\"value\"}),l(xs,{record:e,part:\"key\"}),i.length>0&&l(\"div\",{children:[l(\"h3\",{children:\"Headers\"}),l(\"dl\",{class:\"facts\",children:i.map((s,u)=>l(U,{children:[l(\"dt\",{class:\"mono\",children:$l(s.key)},`${u}-name`),l(\"dd\",{class:\"mono\",children:Jo(s.value??s.valueBase64??\"null\")},`${u}-value`)]}))})]})]})})})]})}var Og=[{head:\"Open\",isHeadHidden:!0},{head:\"Partition\",class:\"number\"},{head:\"Offset\",class:\"number\"},{head:\"Time\"},{head:\"Key\"},{head:\"Value\"}];function wf({records:e}){return l(Vo,{label:\"Records\",class:\"records\",heads:Di(Og),children:e.map((t)=>l(Ag,{record:t},`${t.partition}/${t.offset}`))})}var $g=[[\"newest\",\"the newest\"],[\"earliest\",\"the oldest\"],[\"offset\",\"an offset\"],[\"time\",\"a time\"],[Ol,\"what comes now\"]],Sf=[[\"\",\"written\"],...[\"long\",\"int\",\"short\",\"double\",\"uuid\",\"hex\",\"string\"].map((e)=>[e,e])];function Ng({search:e,topic:t}){let n=[[Rr,\"all\"],...t.partitions.map(({index:r})=>[String(r),String(r)])],{from:o}=e;return l(\"form\",{class:\"row end\",role:\"search\",onSubmit:(r)=>{r.preventDefault(),yr(e.inAddress),e.start(t.partitions.length)},children:[l(pn,{label:\"Partition\",value:e.partition,options:n,class:\"narrow\"}),l(pn,{label:\"Start at\",value:o,options:$g,class:\"narrow\"}),o.value===\"offset\"&&l(Ne,{label:\"Offset\",type:\"number\",min:0,value:e.offset,class:\"narrow\"}),o.value===\"time\"&&l(Ne,{label:\"Time\",type:\"datetime-local\",value:e.time}),l(Ne,{label:\"Key contains\",type:\"search\",value:e.key,class:\"grow\"}),l(Ne,{label:\"Value contains\",type:\"search\",value:e.value,class:\"grow\"}),l(pn,{label:\"Read keys as\",value:e.keyAs,options:Sf,class:\"narrow\"}),l(pn,{label:\"Read values as\",value:e.valueAs,options:Sf,class:\"narrow\"}),l(\"button\",{type:\"submit\",class:\"button main-action\",children:o.value===Ol?\"Follow\":\"Look\"}),e.isBusy.value&&l(\"button\",{type:\"button\",class:\"button\",onClick:()=>e.stop(),children:\"Stop\"})]})}function Lg({found:e,scanned:t,isDone:n,isFollowing:o,isBusy:r}){let i=Ue(e.length,\"record\");if(o)return`${i} of ${J(t)} that came${r.value?\" so far\":\"\"}`;let s=`${i} of ${J(t)} looked at${n?\", which is all\":\"\"}`;return r.value?`Looking: ${s}`:s}function Dg({search:e,topic:t}){if(e.isBusy.value)return l(ie,{title:e.isFollowing?\"Waiting for the next record\":\"Looking\"});if(e.scanned>0)return l(ie,{title:\"Nothing matches\",children:l(\"p\",{class:\"quiet\",children:e.isDone?\"No record here has this in its key or value; upper and lower case do not matter.\":\"Continue the search, or start elsewhere.\"})});return l(ie,{title:\"No records here\",children:l(\"pre\",{children:`echo '{\"hello\":\"world\"}' | sluice produce ${t.name}`})})}function kf({topic:e}){let t=Ao(()=>new ks(e.name,qe.peek().query),[]);return Ct(()=>(t.start(e.partitions.length),()=>t.stop()),[]),t.changes.value,l(\"div\",{class:\"stack\",children:[l(Ng,{search:t,topic:e}),t.problem.value!==null&&l(We,{tone:\"bad\",children:t.problem.value}),l(z,{title:\"Records\",flush:!0,aside:l(\"span\",{role:t.isFollowing?void 0:\"status\",children:Lg(t)}),children:[t.found.length>0?l(wf,{records:t.found}):l(Dg,{search:t,topic:e}),!t.isBusy.value&&!t.isDone&&!t.isFollowing&&l(\"div\",{class:\"more\",children:l(\"button\",{type:\"button\",class:\"button\",onClick:()=>void t.resume(),children:\"Continue the search\"})})]})]})}var Fg=32000000000000;function Ig({name:e,value:t}){let n=Number(t??NaN);if(!Number.isInteger(n)||n<1000)return null;if(e.endsWith(\".ms\"))return n>Fg?\"for ever\":Ye(n);return e.endsWith(\"bytes\")?Re(n):null}function Vg({topic:e,config:t,onDone:n,onClose:o}){let r=q(t.value??\"\"),i=q(!1),s=async()=>{let u={[t.name]:i.value?null:r.value};await dt(\"PATCH\",ke(\"topics\",e),{configs:u}),n()};return l(Yt,{title:t.name,action:\"Set\",onSubmit:s,onClose:o,children:[l(Ne,{label:\"Value\",value:r,disabled:i.value}),t.source===\"topic\"&&l(_n,{label:\"Reset to default\",value:i})]})}function Hg({topic:e,onClose:t}){let n=q(String(e.partitions.length+1)),o=async()=>{await dt(\"PATCH\",ke(\"topics\",e.name),{partitions:Number(n.value)})};return l(Yt,{title:\"More partitions\",action:\"Add partitions\",ready:Number(n.value)>e.partitions.length,onSubmit:o,onClose:t,children:[l(\"p\",{children:\"Records that have the same key go to another partition from then on, so their order across the change is not kept. Partitions cannot be taken away again.\"}),l(Ne,{label:\"New number of partitions\",type:\"number\",min:e.partitions.length+1,value:n})]})}var Ts=({source:e})=>e===\"topic\";function Bg({topic:e,configs:t,edit:n}){return l(Se,{label:`Configs of ${e}`,rows:t,keyOf:({name:o})=>o,columns:[{head:\"Config\",class:\"wrap\",cell:({name:o})=>l(\"code\",{children:o})},{head:\"Value\",class:\"wrap\",cell:(o)=>l(U,{children:[l(\"code\",{children:o.value??Mt}),l(\"span\",{class:\"quiet words\",children:Ig(o)})]})},{head:\"From\",cell:(o)=>Ts(o)?l(le,{tone:\"accent\",children:\"this topic\"}):o.source},{head:\"Change\",class:\"number\",isHeadHidden:!0,cell:(o)=>!o.isReadOnly&&l(\"button\",{type:\"button\",class:\"button compact\",\"aria-label\":`Change ${o.name}`,onClick:()=>n(o),children:\"Change\"})}]})}function xf({topic:e}){let{answer:t,problem:n,askAgain:o}=kt(ke(\"topics\",e.name),{after:xe.value}),r=q(null),i=q(!1),s=Dn(\"find\"),u=(t?.configs??[]).filter(({name:f})=>f.includes(s.value.toLowerCase())).sort((f,m)=>Number(Ts(m))-Number(Ts(f))||(f.name<m.name?-1:1));return l(\"div\",{class:\"stack\",children:[n&&l(We,{tone:\"bad\",children:n}),r.value!==null&&l(Vg,{topic:e.name,config:r.value,onDone:o,onClose:()=>r.value=null}),i.value&&l(Hg,{topic:e,onClose:()=>i.value=!1}),l(\"div\",{class:\"row end\",children:[l(Ne,{label:\"Find\",type:\"search\",value:s,placeholder:\"part of a name\",class:\"grow\"}),l(\"button\",{type:\"button\",class:\"button\",onClick:()=>i.value=!0,children:\"More partitions\"})]}),l(z,{flush:!0,children:u.length===0?l(ie,{title:t===null?\"Asking the broker\":\"No config has this in its name\"}):l(Bg,{topic:e.name,configs:u,edit:(f)=>r.value=f})})]})}function Gg(e){let t={};for(let n of e.split(`\n`).map((o)=>o.trim())){if(n===\"\")continue;let o=n.indexOf(\"=\");if(o<1)throw Error(`\"${n}\" is not a config; wanted name=value`);t[n.slice(0,o).trim()]=n.slice(o+1).trim()}return t}function Tf({onClose:e}){let t=q(\"\"),n=q(\"3\"),o=Je.value.filter(({isFenced:u})=>!u).length,r=q(String(Math.max(1,Math.min(3,o)))),i=q(\"\"),s=async()=>{await dt(\"POST\",ke(\"topics\",t.value),{partitions:Number(n.value),replicationFactor:Number(r.value),configs:Gg(i.value)}),no([\"topics\",t.value])};return l(Yt,{title:\"Create a topic\",action:\"Create\",ready:/^[\\w.-]{1,249}$/.test(t.value),onSubmit:s,onClose:e,children:[l(Ne,{label:\"Name\",value:t,required:!0,hint:\"ASCII letters, digits, dots, underscores, hyphens\"}),l(\"div\",{class:\"row top\",children:[l(Ne,{label:\"Partitions\",type:\"number\",min:1,value:n,class:\"grow\",hint:\"The most consumers of a group that can share the topic\"}),l(Ne,{label:\"Replicas\",type:\"number\",min:1,value:r,class:\"grow\",hint:o===1?\"One broker serves\":`${o} brokers serve`})]}),l(sl,{label:\"Configs\",value:i,placeholder:\"retention.ms=86400000\",hint:\"One name=value per line; others keep their defaults\"})]})}var Ps=300,zg=[{id:\"name\",head:\"Topic\",value:({name:e})=>e,cell:({name:e})=>l(\"a\",{href:pe([\"topics\",e]),children:e})},{id:\"partitions\",head:\"Partitions\",class:\"number\",value:({partitions:e})=>e.length},{id:\"replication\",head:\"Replicas\",class:\"number\",value:({replication:e})=>e},{id:\"records\",head:\"Records\",class:\"number\",value:({records:e})=>e,cell:({records:e})=>qt(e)},{id:\"size\",head:\"Size\",class:\"number\",value:({sizeBytes:e})=>e,cell:({sizeBytes:e})=>Re(e)},{id:\"in\",head:\"In\",class:\"number\",value:({name:e})=>Me(`in:${e}`),cell:({name:e})=>we(Me(`in:${e}`))},{id:\"health\",head:\"Health\",value:({partitions:e})=>e.filter(({health:t})=>t===\"well\").length,cell:(e)=>l(Cs,{topic:e})}];function Cs({topic:{partitions:e}}){let t=(i)=>e.filter((s)=>s.health===i).length,n=t(\"offline\");if(n>0)return l(le,{tone:\"bad\",children:[Ue(n,\"partition\"),\" offline\"]});let o=t(\"under-min-isr\");if(o>0)return l(le,{tone:\"bad\",children:[o,\" below min.insync\"]});let r=t(\"under-replicated\");if(r>0)return l(le,{tone:\"warn\",children:[r,\" under-replicated\"]});return l(le,{tone:\"good\",children:\"In sync\"})}function Pf(){Be.value;let e=Dn(\"find\"),t=vr(\"internal\"),n=q(!1),o=wt.value,r=o.filter(({name:s,isInternal:u})=>(t.value||!u)&&s.toLowerCase().includes(e.value.toLowerCase())),i=xe.value!==null&&o.every(({isInternal:s})=>s)&&!t.value;return l(U,{children:[l($e,{title:\"Topics\",lead:`${ll(\"topic\",o)}.`,children:l(\"button\",{type:\"button\",class:\"button main-action\",onClick:()=>n.value=!0,children:\"Create a topic\"})}),n.value&&l(Tf,{onClose:()=>n.value=!1}),l(\"div\",{class:\"stack\",children:[l(\"div\",{class:\"row end\",children:[l(Ne,{label:\"Find\",type:\"search\",value:e,placeholder:\"part of a name\",class:\"grow\"}),l(_n,{label:\"Internal topics\",value:t})]}),i?l(Ho,{}):l(z,{flush:!0,children:r.length===0?l(ie,{title:\"No topic matches\",children:!t.value&&l(\"p\",{class:\"quiet\",children:'Internal topics are searched when \"Internal topics\" is ticked.'})}):l(ul,{label:\"Topics\",rows:r,keyOf:({name:s})=>s,columns:zg,order:\"name\",most:Ps})}),r.length>Ps&&l(\"p\",{class:\"quiet\",children:[\"The first \",Ps,\" of \",J(r.length),\" are shown; find the others by name.\"]})]})]})}var Wg=[[\"\",\"Partitions\"],[\"records\",\"Records\"],[\"configs\",\"Configs\"]];function Ug({topic:e}){let t=Rt.value.filter(({topics:n})=>n.includes(e.name));return l(\"div\",{class:\"stack\",children:[l(z,{title:\"Records a second\",aside:l(Vn,{}),children:l(Hn,{title:`Records a second of ${e.name}`,format:(n)=>we(n),height:130,lines:[{series:`in:${e.name}`,label:\"Produced\",colour:\"--water\"},...t.slice(0,3).map(({groupId:n},o)=>({series:`out:${e.name}>${n}`,label:n,colour:[\"--water-2\",\"--gold\",\"--good\"][o]}))]})}),l(af,{topic:e}),l(z,{title:\"Partitions\",flush:!0,children:l(cf,{topic:e})})]})}function qg({topic:{name:e,records:t,sizeBytes:n},onClose:o}){return l(Cl,{title:\"Delete this topic\",name:e,address:ke(\"topics\",e),list:\"topics\",onClose:o,children:[\"All \",J(t),\" \",\"records (\",Re(n),\") go away on every broker, and nothing brings them back. Producers that go on may create the topic anew, empty.\"]})}function Cf(){Be.value;let[,e=\"\",t=\"\"]=qe.value.path,n=q(null),o=wt.value.find((s)=>s.name===e),r={label:\"Topics\",href:\"#/topics\"};if(o===void 0)return l(U,{children:[l($e,{title:e,crumb:r}),l(z,{children:l(ie,{title:xe.value===null?\"Loading\":\"There is no such topic\",children:l(\"p\",{class:\"quiet\",children:\"It may have been deleted, or its creation is still under way.\"})})})]});let i=()=>n.value=null;return l(U,{children:[l($e,{title:e,crumb:r,lead:l(Cs,{topic:o}),children:[l(\"button\",{type:\"button\",class:\"button\",onClick:()=>n.value=\"produce\",children:\"Send a record\"}),!o.isInternal&&l(\"button\",{type:\"button\",class:\"button danger\",onClick:()=>n.value=\"delete\",children:\"Delete\"})]}),n.value===\"produce\"&&l(pf,{topic:o,onClose:i}),n.value===\"delete\"&&l(qg,{topic:o,onClose:i}),l(Ma,{label:\"Views of the topic\",items:Wg.map(([s,u])=>({label:u,href:pe([\"topics\",e,...s===\"\"?[]:[s]]),on:t===s}))}),t===\"\"&&l(\"div\",{class:\"stack\",children:[l(An,{items:[{label:\"Records\",value:qt(o.records)},{label:\"Size, one copy\",value:Re(o.sizeBytes)},{label:\"Partitions\",value:o.partitions.length},{label:\"Replicas\",value:o.replication},{label:\"In\",value:we(Me(`in:${e}`))}]}),l(Ml,{topic:e}),l(Ug,{topic:o})]}),t===\"records\"&&l(kf,{topic:o},`${e}/${Ri.value}`),t===\"configs\"&&l(xf,{topic:o},e)]})}function jg(){return l(U,{children:[l($e,{title:\"Nothing here\"}),l(z,{children:l(ie,{title:\"This page does not exist\",children:l(\"p\",{children:l(\"a\",{href:\"#/\",children:\"Back to the overview\"})})})})]})}function Kg(){let[e=\"\",t]=qe.value.path;switch(e){case\"\":return l(sf,{});case\"brokers\":return l(hu,{});case\"topics\":return t===void 0?l(Pf,{}):l(Cf,{});case\"groups\":return t===void 0?l(Qc,{}):l(Xc,{});case\"flow\":return l(wu,{});case\"quorum\":return l(df,{});case\"manual\":return l(of,{});case\"laboratory\":return l(ef,{});default:return l(jg,{})}}function Yg(){return l(pu,{children:l(Kg,{})})}lu();ou();eu();tu();ga(l(Yg,{}),document.body);\n",
-  "app.80ecb6b3d2.css":
-    ".uplot,.uplot *,.uplot *:before,.uplot *:after{box-sizing:border-box}.uplot{width:min-content;font-family:system-ui,-apple-system,BlinkMacSystemFont,Segoe UI,Roboto,Noto Sans,Ubuntu,Cantarell,Helvetica Neue,Arial,sans-serif,Apple Color Emoji,Segoe UI Emoji,Segoe UI Symbol,Noto Color Emoji;line-height:1.5}.u-title{text-align:center;font-size:18px;font-weight:700}.u-wrap{position:relative;user-select:none}.u-over,.u-under{position:absolute}.u-under{overflow:hidden}.uplot canvas{display:block;position:relative;width:100%;height:100%}.u-axis{position:absolute}.u-legend{text-align:center;margin:auto;font-size:14px}.u-inline{display:block}.u-inline *{display:inline-block}.u-inline tr{margin-right:16px}.u-legend th{font-weight:600}.u-legend th>*{vertical-align:middle;display:inline-block}.u-legend .u-marker{width:1em;height:1em;margin-right:4px;background-clip:padding-box!important}.u-inline.u-live th:after{content:\":\";vertical-align:middle}.u-inline:not(.u-live) .u-value{display:none}.u-series>*{padding:4px}.u-series th{cursor:pointer}.u-legend .u-off>*{opacity:.3}.u-select{position:absolute;pointer-events:none;background:#00000012}.u-cursor-x,.u-cursor-y{position:absolute;pointer-events:none;will-change:transform;top:0;left:0}.u-hz .u-cursor-x,.u-vt .u-cursor-y{border-right:1px dashed #607d8b;height:100%}.u-hz .u-cursor-y,.u-vt .u-cursor-x{border-bottom:1px dashed #607d8b;width:100%}.u-cursor-pt{position:absolute;pointer-events:none;will-change:transform;border:0 solid;border-radius:50%;top:0;left:0;background-clip:padding-box!important}.u-axis.u-off,.u-select.u-off,.u-cursor-x.u-off,.u-cursor-y.u-off,.u-cursor-pt.u-off{display:none}:root{--ground:var(--buncss-light,#eff4f4)var(--buncss-dark,#0b1417);--surface:var(--buncss-light,#fff)var(--buncss-dark,#122024);--sunken:var(--buncss-light,#e6eeee)var(--buncss-dark,#0e191d);--line:var(--buncss-light,#d0dcdd)var(--buncss-dark,#24383e);--line-strong:var(--buncss-light,#7d949a)var(--buncss-dark,#5f7a82);--ink:var(--buncss-light,#0f2329)var(--buncss-dark,#e4eff1);--ink-2:var(--buncss-light,#47606a)var(--buncss-dark,#9fb6bd);--accent:var(--buncss-light,#0a6374)var(--buncss-dark,#62cbda);--accent-ink:var(--buncss-light,#fff)var(--buncss-dark,#04252b);--accent-soft:var(--buncss-light,#d7ecef)var(--buncss-dark,#143840);--water:var(--buncss-light,#1390a5)var(--buncss-dark,#3fb6c8);--water-2:var(--buncss-light,#6b5bd2)var(--buncss-dark,#a79bf5);--gold:var(--buncss-light,#a86500)var(--buncss-dark,#f0b64e);--good:var(--buncss-light,#14704a)var(--buncss-dark,#62d39a);--good-soft:var(--buncss-light,#d9f0e4)var(--buncss-dark,#12372a);--warn:var(--buncss-light,#8a5200)var(--buncss-dark,#f3bd5c);--warn-soft:var(--buncss-light,#fbecd0)var(--buncss-dark,#3a2c10);--bad:var(--buncss-light,#b3261e)var(--buncss-dark,#ff938a);--bad-soft:var(--buncss-light,#fbe0dd)var(--buncss-dark,#43201d);--shadow:0 1px 2px var(--buncss-light,#0f23290f)var(--buncss-dark,#0006),0 4px 16px var(--buncss-light,#0f23290a)var(--buncss-dark,#0000);--radius:10px;--sans:system-ui,-apple-system,\"Segoe UI\",Roboto,\"Helvetica Neue\",sans-serif;--mono:ui-monospace,\"SF Mono\",\"Cascadia Mono\",Menlo,Consolas,\"DejaVu Sans Mono\",monospace;--buncss-light:initial;--buncss-dark: ;color-scheme:light dark}@media (prefers-color-scheme:dark){:root{--buncss-light: ;--buncss-dark:initial}}:root[data-theme=light]{--buncss-light:initial;--buncss-dark: ;color-scheme:light}:root[data-theme=dark]{--buncss-light: ;--buncss-dark:initial;color-scheme:dark}*,*:before,*:after{box-sizing:border-box}html{background:var(--ground);-webkit-text-size-adjust:100%}body{color:var(--ink);font:15px/1.5 var(--sans);font-variant-numeric:tabular-nums;overflow-wrap:break-word;margin:0}h1,h2,h3,p,ul,ol,dl,dd,figure,fieldset{margin:0;padding:0}h1{letter-spacing:-.015em;font-size:24px;font-weight:650;line-height:1.2}h1:focus{outline:none}h2{font-size:15px;font-weight:620;line-height:1.3}h3{font-size:14px;font-weight:620}ul,ol{list-style:none}fieldset{border:0;min-width:0}a{color:var(--accent);text-underline-offset:2px}a:not(:hover){text-decoration-color:color-mix(in srgb,currentColor 40%,transparent)}code,pre,.mono{font-family:var(--mono);font-size:.92em}pre{white-space:pre-wrap;overflow-wrap:anywhere;margin:0}:focus-visible{outline:2px solid var(--accent);outline-offset:2px;border-radius:4px}button,input,select,textarea{font:inherit;color:inherit}.hidden{position:absolute;overflow:hidden;clip-path:inset(50%);white-space:nowrap;width:1px;height:1px;margin:-1px}.quiet{color:var(--ink-2)}.small{font-size:13px}@media (prefers-reduced-motion:reduce){*,*:before,*:after{animation:none!important;transition:none!important}}.frame{display:grid;grid-template-columns:208px minmax(0,1fr);min-height:100vh}.skip{position:absolute;background:var(--accent);color:var(--accent-ink);z-index:10;border-radius:6px;padding:8px 14px;top:-60px;left:8px}.skip:focus{top:8px}.side{position:sticky;display:flex;border-right:1px solid var(--line);background:var(--surface);flex-direction:column;gap:20px;height:100vh;padding:20px 14px 16px;top:0}.brand{display:flex;letter-spacing:-.02em;color:var(--ink);text-decoration:none;align-items: center;gap:10px;padding:0 8px;font-size:19px;font-weight:680}.brand img{width:28px;height:28px}.nav ul{display:grid;gap:2px}.nav a{display:flex;color:var(--ink-2);text-decoration:none;border-radius:8px;align-items: center;gap:11px;padding:8px 10px;font-weight:520}.nav a:hover{background:var(--sunken);color:var(--ink)}.nav a[aria-current]{background:var(--accent-soft);color:var(--accent)}.nav svg{flex:none;width:18px;height:18px}.side footer{display:grid;color:var(--ink-2);gap:10px;margin-top:auto;padding:0 8px;font-size:12.5px}.main{width:100%;min-width:0;max-width:1760px;padding:24px clamp(16px,2.4vw,40px) 64px}.lost{display:flex;background:var(--warn-soft);color:var(--warn);border-radius:8px;align-items: center;gap:10px;margin-bottom:16px;padding:10px 14px;font-weight:540}.page-head{display:flex;flex-wrap:wrap;justify-content:space-between;align-items: end;gap:8px 20px;margin-bottom:20px}.page-head p{color:var(--ink-2);text-wrap:pretty;max-width:100ch;margin-top:4px}.crumb{font-size:13px}.actions{display:flex;flex-wrap:wrap;gap:8px}@media (max-width:799px){.frame{display:block;padding-bottom:64px}.side{position:static;border-right:0;border-bottom:1px solid var(--line);flex-direction:row;align-items: center;height:auto;padding:10px 16px}.brand{padding:0}.side footer{display:flex;align-items: center;margin:0 0 0 auto;padding:0}.side footer .of-cluster{display:none}.nav{position:fixed;z-index:5;background:var(--surface);border-top:1px solid var(--line);padding-bottom:env(safe-area-inset-bottom);inset:auto 0 0}.nav ul{display:flex;gap:0}.nav li{flex:1 1 0;min-width:0}.nav a{border-radius:0;flex-direction:column;gap:3px;padding:8px 0 7px;font-size:11px;line-height:1.2}.nav a[aria-current]{box-shadow:inset 0 2px 0 var(--accent);background:0 0}.main{padding-top:16px}h1{font-size:21px}}@media (max-width:420px){.nav a{font-size:10px}}.panel{background:var(--surface);border:1px solid var(--line);border-radius:var(--radius);box-shadow:var(--shadow);min-width:0}.panel>header{display:flex;flex-wrap:wrap;justify-content:space-between;align-items:baseline;gap:4px 16px;padding:14px 16px 0}.panel>.body{padding:12px 16px 16px}.panel>.flush{padding-top:10px}.grid{display:grid;grid-template-columns:repeat(auto-fit,minmax(min(100%,440px),1fr));gap:16px}.stack{display:grid;grid-template-columns:minmax(0,1fr);gap:16px}.row{display:flex;flex-wrap:wrap;align-items: center;gap:8px 12px}.row.end{align-items: end}.row.top{align-items: start}.button{display:inline-flex;border:1px solid var(--line-strong);background:var(--surface);color:var(--ink);text-decoration:none;cursor:pointer;border-radius:8px;justify-content:center;align-items: center;gap:7px;min-height:36px;padding:5px 14px;font-weight:540}.button:hover:not(:disabled){background:var(--sunken)}.button:disabled{opacity:.55;cursor:not-allowed}.button.main-action{background:var(--accent);border-color:var(--accent);color:var(--accent-ink)}.button.main-action:hover:not(:disabled){background:color-mix(in srgb,var(--accent)88%,var(--ink))}.button.danger{border-color:var(--bad);color:var(--bad)}.button.danger.main-action{background:var(--bad);color:var(--surface)}.button.compact{min-height:30px;padding:2px 10px;font-size:13px}.field{display:grid;gap:4px;min-width:0}.field>label,.field>.label{font-size:13px;font-weight:560}.field .hint{color:var(--ink-2);font-size:12.5px}.input{border:1px solid var(--line-strong);background:var(--surface);border-radius:8px;width:100%;min-height:36px;padding:6px 10px}.input::placeholder{color:var(--ink-2);opacity:1}textarea.input{font-family:var(--mono);resize:vertical;min-height:110px;font-size:13px}.header-row{display:grid;grid-template-columns:minmax(0,2fr)minmax(0,3fr)auto;align-items: center;gap:6px}.field.narrow{width:130px}.field.grow{flex:180px}.check{display:inline-flex;align-items: center;gap:8px;min-height:30px}.check input{accent-color:var(--accent);width:17px;height:17px}.scroll{position:relative;overflow-x:auto}table{border-collapse:collapse;width:100%;font-size:14px}th{text-align:left;color:var(--ink-2);border-bottom:1px solid var(--line);white-space:nowrap;padding:7px 12px;font-size:12.5px;font-weight:560}td{border-bottom:1px solid var(--line);vertical-align:middle;white-space:nowrap;padding:8px 12px}td .words{display:block;font-family:var(--sans)}td.wrap{white-space:normal;overflow-wrap:anywhere;min-width:130px}tr:last-child>td{border-bottom:0}th:first-child,td:first-child{padding-left:16px}th:last-child,td:last-child{padding-right:16px}td.number,th.number{text-align:right}tbody tr:hover>td{background:color-mix(in srgb,var(--sunken)55%,transparent)}.sort{font:inherit;color:inherit;cursor:pointer;background:0 0;border:0;padding:0}.sort[data-on]:after{content:\" ▾\"}.sort[data-on=up]:after{content:\" ▴\"}.chip{display:inline-flex;background:var(--sunken);color:var(--ink-2);white-space:nowrap;border-radius:99px;align-items: center;gap:6px;padding:1px 9px;font-size:12.5px;font-weight:560}.chip:before{content:\"\";background:currentColor;border-radius:50%;width:7px;height:7px}.chip.plain:before{display:none}.chip.good{background:var(--good-soft);color:var(--good)}.chip.warn{background:var(--warn-soft);color:var(--warn)}.chip.bad{background:var(--bad-soft);color:var(--bad)}.chip.accent{background:var(--accent-soft);color:var(--accent)}.note{background:var(--sunken);border-radius:8px;padding:10px 14px}.note.bad{background:var(--bad-soft);color:var(--bad)}.note.good{background:var(--good-soft);color:var(--good)}.empty{display:grid;gap:12px;max-width:74ch;padding:24px 16px}.panel>.body>.empty{padding:8px 0}.empty pre{background:var(--sunken);font-family:var(--mono);border-radius:8px;padding:12px 14px;font-size:13px}.figures{display:flex;overflow:hidden;background:var(--line);border:1px solid var(--line);border-radius:var(--radius);box-shadow:var(--shadow);flex-wrap:wrap;gap:1px}.figures>div{background:var(--surface);flex:140px;padding:12px 16px}.figures dt{color:var(--ink-2);font-size:12.5px}.figures dd{letter-spacing:-.01em;font-size:21px;font-weight:620;line-height:1.3}.figures dd.bad{color:var(--bad)}.figures dd.warn{color:var(--warn)}.figures dd.words{font-size:16px;line-height:1.7}.figures dd small{color:var(--ink-2);letter-spacing:0;font-size:13px;font-weight:450}.facts{display:grid;grid-template-columns:auto minmax(0,1fr);gap:6px 16px;font-size:14px}.facts dt{color:var(--ink-2)}.legend{display:flex;color:var(--ink-2);flex-wrap:wrap;gap:4px 16px;font-size:13px}.legend b{color:var(--ink);font-weight:600}.legend i{display:inline-block;border-radius:3px;width:10px;height:10px;margin-right:6px}.chart{overflow:hidden;min-width:0;margin:8px 0 -8px -10px}.chart .u-cursor-x{border-color:var(--line-strong)}.bar{background:var(--sunken);overflow:hidden;border-radius:3px;min-width:60px;height:6px}.bar>span{display:block;background:var(--water);border-radius:3px;height:100%}.bar.warn>span{background:var(--gold)}dialog{border:1px solid var(--line);background:var(--surface);color:var(--ink);border-radius:14px;width:min(560px,100vw - 24px);max-height:calc(100vh - 32px);padding:0;box-shadow:0 20px 70px #0006}dialog.wide{width:min(860px,100vw - 24px)}dialog::backdrop{background:#061013a6}dialog form{display:grid;gap:16px;padding:20px}dialog h2{font-size:18px}dialog .actions{justify-content:flex-end}.tabs{display:flex;border-bottom:1px solid var(--line);overflow-x:auto;gap:4px;margin-bottom:16px}.tabs a{color:var(--ink-2);text-decoration:none;white-space:nowrap;border-bottom:2px solid #0000;padding:8px 12px;font-weight:540}.tabs a[aria-current]{color:var(--accent);border-bottom-color:var(--accent)}.tabs a:focus-visible{outline-offset:-3px}@media (max-width:799px){th,td{padding-left:8px;padding-right:8px}table:not(.records) td:first-child:not(.number){white-space:normal;overflow-wrap:break-word;max-width:40vw}}.spans{display:inline-flex;border:1px solid var(--line-strong);overflow:hidden;border-radius:8px}.spans button{background:var(--surface);color:var(--ink-2);cursor:pointer;border:0;padding:3px 10px;font-size:13px}.spans button[aria-pressed=true]{background:var(--accent-soft);color:var(--accent);font-weight:600}.spans button:focus-visible{outline-offset:-2px}.bar-cell{width:30%}.racks{display:flex;flex-wrap:wrap;gap:16px}.rack{border:1px dashed var(--line-strong);border-radius:14px;flex:280px;min-width:0;padding:12px}.rack>h2{color:var(--ink-2);margin:0 4px 10px;font-size:13px}.rack-brokers{display:grid;grid-template-columns:repeat(auto-fit,minmax(min(100%,260px),1fr));gap:12px}.broker{display:grid;background:var(--surface);border:1px solid var(--line);border-radius:var(--radius);box-shadow:var(--shadow);align-content: start;gap:12px;padding:14px 16px}.broker.fenced{border-color:var(--bad)}.broker-name{margin-right:auto;font-size:17px}.broker-figures{display:flex;gap:22px}.broker-figures dt{color:var(--ink-2);font-size:12.5px}.broker-figures dd{font-size:19px;font-weight:620}.broker-figures dd small{display:block;color:var(--ink-2);font-size:12.5px;font-weight:450}.disks{display:grid;gap:6px}.broker-figures .warn dd{color:var(--warn)}.gates{display:flex;flex-wrap:wrap;gap:3px}.gate{display:inline-grid;border:1.5px solid var(--water);color:var(--ink);border-radius:4px;place-items: center;min-width:24px;height:20px;padding:0 4px;font-size:11.5px;line-height:1}.gate.leader{background:var(--accent);border-color:var(--accent);color:var(--accent-ink);font-weight:600}.gate.behind{border:1.5px dashed var(--warn);color:var(--warn);background:var(--warn-soft)}.gate.offline{background:var(--bad);border-color:var(--bad);color:var(--surface)}.map-legend{padding:0 16px 10px}.map .gates{min-width:110px}.records tr.record{cursor:pointer}.records .clip{overflow:hidden;text-overflow:ellipsis;white-space:nowrap;max-width:200px}.records .clip.value{width:55%;min-width:220px;max-width:0}.expand{cursor:pointer;background:0 0;border:0;width:28px;height:24px;margin:-2px 0}tr.open>td{border-bottom-color:#0000}tr.detail>td{white-space:normal;padding:4px 16px 18px 52px}tr.detail pre{overflow:auto;background:var(--sunken);border-radius:8px;max-height:420px;padding:10px 12px}.json .name{color:var(--accent)}.json .text{color:var(--good)}.json .number,.json .word{color:var(--gold)}.more{border-top:1px solid var(--line);padding:12px 16px}.flow-place{min-height:120px}.flow{display:block;overflow:visible}.flow text{fill:var(--ink);font-size:13px}.flow-name{font-weight:600}.flow-rate{fill:var(--ink-2)}.band{fill:none;stroke:var(--water);opacity:.24}.band.idle{stroke:var(--line-strong);stroke-dasharray:2 5;opacity:.6}.drops{fill:none;stroke:var(--water);stroke-linecap:round;stroke-dasharray:1 23;animation:1.6s linear infinite drift}.drops.fast{animation-duration:.8s}@keyframes drift{to{stroke-dashoffset:-24}}.flow-producers{fill:var(--accent)}.flow-topic,.flow-group{cursor:pointer}.flow-topic rect{fill:var(--water)}.flow-group rect{fill:var(--water-2)}.flow-words{display:grid;gap:6px}@media (max-width:799px){.bar-cell{display:none}.records,.records tbody,.records tr.detail,.records tr.detail>td{display:block}.records thead{display:none}.records tr.record{display:grid;grid-template-columns:40px auto auto minmax(0,1fr);border-bottom:1px solid var(--line);padding:6px 0}.records tr.record>td{text-align:left;border:0;padding:1px 8px 1px 0}.records tr.record>td:first-child{padding-left:8px}.records tr.record>.number,.records tr.record>.time{color:var(--ink-2);font-size:12.5px}.records tr.record>.partition:after{content:\" /\"}.records tr.record>.clip,.records tr.record>.clip.value{grid-column:2/-1;width:auto;min-width:0;max-width:none}.records tr.record>.clip:before{font-family:var(--sans);color:var(--ink-2);content:\"Value\";margin-right:8px;font-size:12.5px}.records tr.record>.clip.key:before{content:\"Key\"}tr.detail>td{padding-left:16px}}.prose{display:grid;grid-template-columns:minmax(0,1fr);gap:14px}.prose>p,.prose>ul,.prose>ol{max-width:90ch}.prose h2,.prose h3{margin-top:14px}.prose li{margin:4px 0 4px 22px}.prose li>*+*{margin-top:8px}.prose pre{overflow-x:auto;white-space:pre;background:var(--sunken);border-radius:6px;padding:10px 12px}.prose td{vertical-align:top;white-space:normal}\n",
-  "icon.750cd54a2f.svg":
-    "<svg xmlns=\"http://www.w3.org/2000/svg\" viewBox=\"0 0 32 32\">\n  <rect width=\"32\" height=\"32\" rx=\"7\" fill=\"#0b5563\" />\n  <path d=\"M9 6v20M23 6v20\" stroke=\"#e8f6f7\" stroke-width=\"2.6\" stroke-linecap=\"round\" />\n  <path d=\"M9 9h14v8H9z\" fill=\"#f2b84b\" />\n  <path d=\"M5 22c3-2.4 5-2.4 8 0s5 2.4 8 0 4-2.2 6-1\" fill=\"none\" stroke=\"#7fd6e0\" stroke-width=\"2.6\"\n    stroke-linecap=\"round\" />\n</svg>",
-  "index.html":
-    "<!doctype html>\n<html lang=\"en\">\n  <head>\n    <meta charset=\"utf-8\">\n    <title>Sluice</title>\n    <meta name=\"viewport\" content=\"width=device-width, initial-scale=1\">\n    <meta name=\"color-scheme\" content=\"light dark\">\n    <link rel=\"icon\" href=\"assets/icon.750cd54a2f.svg\" type=\"image/svg+xml\">\n    <link rel=\"stylesheet\" href=\"assets/app.80ecb6b3d2.css\">\n    <script type=\"module\" src=\"assets/app.51a718d15a.js\"></script>\n  </head>\n  <body>\n    <noscript>The dashboard needs JavaScript. The same facts are at /metrics, /health and /cluster/status.</noscript>\n  </body>\n</html>\n",
+  "libraries.js": `var le,Jo,Di,Yt,Mi,Hn,Zo,Cn,Qo,Ci,Ai,Xo,cn=Symbol.for("pv"),Fn={},Nn=[],Ef=/^m(i|n|o|s|text|space)$/,On=Array.isArray,Rn=Nn.slice,qt=Object.assign;function ul(e){e&&e.parentNode&&e.remove()}function er(e,t,l){var n,o,s,f={},c=arguments.length;for(s in t)s=="key"?n=t[s]:s=="ref"&&typeof e!="function"?o=t[s]:f[s]=t[s];return c>2&&(f.children=c>3?Rn.call(arguments,2):l),cl(e,f,n,o,null)}function Yc(e,t,l){var n,o,s,f=qt({},e.props),c=arguments.length;for(s in t)s=="key"?n=t[s]:s=="ref"&&typeof e.type!="function"?o=t[s]:f[s]=t[s];return c>2&&(f.children=c>3?Rn.call(arguments,2):l),cl(e.type,f,n!==void 0?n:e.key,o!==void 0?o:e.ref,null)}function cl(e,t,l,n,o){var s={type:e,props:t,key:l,ref:n,__k:null,__:null,__b:0,__e:null,__c:null,constructor:cn,__v:o||++Jo,__i:-1,__u:0};return!o&&le.vnode&&le.vnode(s),s}function qc(){return{current:null}}function Ot(e){return e.children}function zl(e,t){this.props=e,this.context=t,this.__g=0}function Kt(e,t){if(t==null)return e.__&&Kt(e.__,e.__i+1);for(var l;t<e.__k.length;t++)if((l=e.__k[t])&&l.__e)return l.__e;return typeof e.type!="function"||e.props.__P?null:Kt(e)}function Mf(e){var t,l=e.__v,n=l.__e,o=[],s=[],f=e.__P;f&&((t=qt({constructor:cn},l)).__v=l.__v+1,le.vnode&&le.vnode(t),Li(f,t,l,e.__n,f.namespaceURI,32&l.__u?[n]:null,o,n||Kt(l),32&l.__u,s),t.__v=l.__v,t.__.__k[t.__i]=t,rr(o,t,s),l.__=l.__e=null,t.__e!=n&&tr(t))}function tr(e){if((e=e.__)&&e.__c&&!e.props.__P)return e.__e=null,e.__k.some(function(t){return t&&(e.__e=t.__e)}),tr(e)}function Pi(e){(8&e.__g||(e.__g|=8,Yt.push(e),Hn++))&&Mi==le.debounceRendering||((Mi=le.debounceRendering)||queueMicrotask)(lr)}function lr(){try{for(var e,t=1;Yt.length;)Yt.length>t&&Yt.sort(Zo),e=Yt.shift(),t=Yt.length,8&e.__g&&Mf(e)}finally{(Hn=Yt.length)&&(Mi||queueMicrotask)(lr)}}function nr(e,t,l,n,o,s,f,c,_,h,d){var g,y,m,x,A,M,C=n.__k||Nn,w=t.length;for(_=Af(l,t,C,_,w),g=0;g<w;g++)(m=l.__k[g])!=null&&(y=~m.__i&&C[m.__i]||Fn,m.__i=g,M=Li(e,m,y,o,s,f,c,_,h,d),x=m.__e,(y.ref!=m.ref||8&y.__u)&&(y.ref&&Hi(y.ref,null,m,y),m.ref&&d.push(m.ref,m.__c||x,m)),A=A||x,4&m.__u?(_=ir(m,_,e,!y.__v),y.__e&&(y.__e=null)):typeof m.type=="function"&&M!==void 0?_=M:x&&(_=x.nextSibling),m.__u&=-21);return l.__e=A,_}function Af(e,t,l,n,o){var s,f,c,_,h,d,g,y,m,x=l.length,A=x,M=0,C=0,w=e.__k=Array(o);for(s=0;s<o;s++)(f=t[s])!=null&&typeof f!="boolean"&&typeof f!="function"?(typeof f!="object"||f.constructor===String?f=w[s]=cl(null,f):On(f)?f=w[s]=cl(Ot,{children:f}):f.constructor===cn&&f.__b?f=w[s]=cl(f.type,f.props,f.key,f.ref,f.__v):w[s]=f,_=s+M,f.__=e,f.__b=e.__b+1,c=null,~(h=f.__i=Df(f,l,_,A))&&(A--,(c=l[h])&&(c.__u|=2)),c&&c.__v?(f.__u|=16,h==_-1?M--:h==_+1?M++:h!=_&&(h>_?M--:M++,C=1)):(~h||(o>x?M--:o<x&&M++),typeof f.type!="function"&&(f.__u|=4))):w[s]=null;if(C){for(d=[],g=[],s=0;s<o;s++)if((f=w[s])&&16&f.__u){for(M=0,y=d.length;M<y;)d[m=M+y>>1]<f.__i?M=m+1:y=m;d[M]=f.__i,g[s]=M+1}for(M=d.length;s--;)g[s]&&(g[s]==M?M--:w[s].__u|=4)}if(A)for(s=0;s<x;s++)!(c=l[s])||2&c.__u||(c.__e==n&&(n=Kt(c)),Fi(c,c));return n}function ir(e,t,l,n){var o,s,f,c;if(typeof e.type=="function"){if(e.props.__P)return t;if(o=e.__k)for(s=0;s<o.length;s++)o[s]&&(o[s].__=e,t=ir(o[s],t,l,!1));return t}for(t&&!t.parentNode&&(t=Kt(e))&&!t.parentNode&&(t=null),f=e.__e,c=t;c&&c.nodeType==8;)c=c.nextSibling;for(f!=c&&(!n&&l.moveBefore&&f.parentNode?l.moveBefore(f,t):l.insertBefore(f,t||null)),t=f;(t=t&&t.nextSibling)&&t.nodeType==8&&!t.data.startsWith("$s"););return t}function Pf(e,t){return t=t||[],e!=null&&typeof e!="boolean"&&(On(e)?e.some(function(l){Pf(l,t)}):t.push(e)),t}function Df(e,t,l,n){var o,{key:s,type:f}=e,c=t[l],_=c&&!(2&c.__u);if(c===null&&s==null||_&&s==c.key&&f==c.type)return l;if(n>(_?1:0)){for(o=l-1;o>=0;o--)if((c=t[o])&&!(2&c.__u)&&s==c.key&&f==c.type)return o;for(o=l+1;o<t.length;o++)if((c=t[o])&&!(2&c.__u)&&s==c.key&&f==c.type)return o}return-1}function Ko(e,t,l){l==null&&(l=""),t[0]=="-"?e.setProperty(t,l):e[t]=l}function Dn(e,t,l,n,o){var s,f;if(t=="style")if(typeof l=="string")e.style.cssText=l;else{if(typeof n=="string"&&(e.style.cssText=n=""),n)for(t in n)l&&t in l||Ko(e.style,t);if(l)for(t in l)n&&l[t]==n[t]||Ko(e.style,t,l[t])}else if(t[0]=="o"&&t[1]=="n")typeof l!="function"&&(l=null),typeof n!="function"&&(n=null),(e.__e||(e.__e={}))[t]=l,l&&n||(f=Ai[t]||(Ai[t]=Cf(t)),(e.__a||(e.__a={}))[t]=Ci,s=t!=(t=t.replace(Qo,"$1")),(t=t.slice(2))[0]<"a"&&(t=t.toLowerCase()),l?e.addEventListener(t,f,s):e.removeEventListener(t,f,s));else{if(o=="http://www.w3.org/2000/svg")t=t.replace(/xlink(H|:h)/,"h").replace(/sName$/,"s");else if(t!="width"&&t!="height"&&t!="href"&&t!="list"&&t!="form"&&t!="tabIndex"&&t!="download"&&t!="rowSpan"&&t!="colSpan"&&t!="role"&&t!="popover"&&t in e)try{return void(e[t]=l==null?"":l)}catch(c){}if(typeof l=="function")return;l==null||l===!1&&t[4]!="-"?e.removeAttribute(t):e.setAttribute(t,t=="popover"&&l==1?"":l)}}function Cf(e){return function(t){var l=this.__e;if(l){if(l=l[e],t[Cn]==null)t[Cn]=Ci++;else if(t[Cn]<this.__a[e])return;return l(le.event?le.event(t):t)}}}function Li(e,t,l,n,o,s,f,c,_,h){var d,g,y,m,x,A,M,C,w,P,k,q,N,K,U,Z,I,E,G=t.type;if(t.constructor!==cn)return null;128&l.__u&&(_=32&l.__u,d=l.__c.__z)&&(t.__u|=_,g=s=[],d.nodeType==8?c=Ln(d,s):s.push(d),c=s[0]||c),(d=le.__b)&&d(t);e:if(typeof G=="function"){y=f.length;try{if(C=t.props,w=(d=G.prototype)&&d.render,P=(d=G.contextType)&&n[d.__c],k=d?P?P.props.value:d.__:n,(m=l.__c)?(t.__c=m,2&m.__g&&(m.__g|=1)):(w?t.__c=m=new G(C,k):(t.__c=m=new zl(C,k),m.constructor=G,m.render=Hf),P&&P.sub(m),m.state||(m.state={}),m.__n=n,m.__g|=8,m.__h=[],m.__k=[]),w&&(m.__s||(m.__s=m.state),G.getDerivedStateFromProps&&(m.__s==m.state&&(m.__s=qt({},m.__s)),qt(m.__s,G.getDerivedStateFromProps(C,m.__s)))),x=m.props,A=m.state,m.__v=t,l.__c){if(C!==x&&w&&!G.getDerivedStateFromProps&&m.componentWillReceiveProps&&m.componentWillReceiveProps(C,k),t.__v==l.__v&&!(8&m.__g)||!(4&m.__g)&&m.shouldComponentUpdate&&m.shouldComponentUpdate(C,m.__s,k)===!1){t.__v!=l.__v&&(m.props=C,m.state=m.__s,m.__g&=-9),t.__e=l.__e,t.__k=l.__k,t.__k.some(function(L){L&&(L.__=t)}),Nn.push.apply(m.__h,m.__k),m.__k=[],m.__h.length&&f.push(m),c=Kt(l);break e}m.componentWillUpdate&&m.componentWillUpdate(C,m.__s,k),w&&m.componentDidUpdate&&m.__h.push(function(){m.componentDidUpdate(x,A,M)})}else w&&!G.getDerivedStateFromProps&&m.componentWillMount&&m.componentWillMount(),w&&m.componentDidMount&&m.__h.push(m.componentDidMount);m.context=k,m.props=C,m.__P=e,m.__g&=-5,q=le.__r,N=w?25:0;do m.__g&=-9,q&&q(t),d=m.render(m.props,m.state=m.__s,m.context);while(8&m.__g&&++N<25);w&&(Nn.push.apply(m.__h,m.__k),m.__k=[]),m.state=m.__s,m.getChildContext&&(n=qt({},n,m.getChildContext())),w&&l.__c&&m.getSnapshotBeforeUpdate&&(M=m.getSnapshotBeforeUpdate(x,A)),K=d&&d.type===Ot&&d.key==null?d.props.children:d,C.__P&&(d=c,o=(e=C.__P).namespaceURI,_=s=null,l.props&&l.props.__P!=e&&(l.__k.some(function(L){L&&Fi(L,L)}),l.__k=null),c=l.__k?Kt(l,0):null),c=nr(e,On(K)?K:[K],t,l,n,o,s,f,c,_,h),C.__P&&(t.__e=null,c=d),t.__u&=-161,g&&g.some(ul),m.__h.length&&f.push(m),1&m.__g&&(m.__g&=-4)}catch(L){if(f.length=y,t.__v=null,_||s)if(L&&L.then){if(t.__u|=128|_,s){for(~(I=s.indexOf(c||void 0))||(I=s.length);(E=s[I-1])&&E.nodeType==8;)I--;for(;I<s.length;I++)if(E=s[I])if(s[I]=null,U){if(E==Z)break}else{if(E.nodeType!=8)break;E.data.startsWith("$s")&&(Z=Ln(U=E))}}if(!U){for(;c&&c.nodeType==8&&c.nextSibling;)c=c.nextSibling;U=c}(d=Ln(U=t.__c.__z||(t.__c.__z=U)))?(t.__e=U,c=d):t.__e=c,c=c&&c.nextSibling}else s&&s.some(ul);else t.__e=l.__e;t.__k||(t.__k=l.__k||[]),L&&L.then||or(t),le.__e(L,t,l)}}else c=t.__e=Lf(l.__e,t,l,n,o,s,f,_,h,e);return(d=le.diffed)&&d(t),c}function Ln(e,t){if(e&&e.nodeType==8&&e.data.startsWith("$s"))for(var l=1;e=e.nextSibling;){if(e.nodeType==8){if(e.data.startsWith("$s"))l++;else if(e.data.startsWith("/$s")&&!--l)return e}t&&t.push(e)}}function or(e){e&&(e.__c&&(e.__c.__g|=4),e.__k&&e.__k.some(or))}function rr(e,t,l){for(var n=0;n<l.length;)Hi(l[n++],l[n++],l[n++]);le.__c&&le.__c(t,e),e.some(function(o){try{e=o.__h,o.__h=[],e.some(function(s){s.call(o)})}catch(s){le.__e(s,o.__v)}})}function Lf(e,t,l,n,o,s,f,c,_,h){var d,g,y,m,x,A,M,C,w=l.props||Fn,{props:P,type:k}=t;if(k=="svg"?o="http://www.w3.org/2000/svg":k=="math"?o="http://www.w3.org/1998/Math/MathML":o||(o="http://www.w3.org/1999/xhtml"),s){for(d=0;d<s.length;d++)if((x=s[d])&&(k?x.localName==k:x.nodeType==3)){e=x,s[d]=null;break}}if(!e){if(C=h.ownerDocument||document,!k)return C.createTextNode(P);e=C.createElementNS(o,k,P.is?P:h),c&&(le.__m&&le.__m(t,s),c=!1),s=null}if(k){if(h=k=="template"&&e.content||e,s=k=="textarea"&&P.defaultValue!=null?null:s&&Rn.call(h.childNodes),!c&&s)for(w={},d=0;d<e.attributes.length;d++)w[(x=e.attributes[d]).name]=x.value;for(d in w)x=w[d],d=="dangerouslySetInnerHTML"?y=x:d=="children"||(d in P)||d=="value"&&("defaultValue"in P)||d=="checked"&&("defaultChecked"in P)||Dn(e,d,null,x,o);for(d in P)x=P[d],d=="children"?m=x:d=="dangerouslySetInnerHTML"?g=x:d=="value"?A=x:d=="checked"?M=x:c&&typeof x!="function"||w[d]===x||Dn(e,d,x,w[d],o);g?(c||y&&(g.__html==y.__html||g.__html==e.innerHTML)||(e.innerHTML=g.__html),t.__k=[]):(y&&(e.textContent=""),(k=="foreignObject"||o=="http://www.w3.org/1998/Math/MathML"&&Ef.test(k))&&(o="http://www.w3.org/1999/xhtml"),nr(h,On(m)?m:[m],t,l,n,o,s,f,s?s[0]:l.__k&&Kt(l,0),c,_),s&&s.some(ul)),c&&k!="textarea"||(d="value",k=="progress"&&A==null?e.removeAttribute(d):A==null||A===e[d]&&(k!="progress"||A)||Dn(e,d,A,w[d],o),d="checked",M!=null&&M!=e[d]&&Dn(e,d,M,w[d],o))}else w===P||c&&e.data==P||(e.data=P);return e}function Hi(e,t,l,n){try{typeof e=="function"?t?t.__x=e(t)||1:n&&(n=n.__c||n.__e)&&(t=n.__x)&&(n.__x=null,typeof t=="function"?t():e(null)):e.current=t}catch(o){le.__e(o,l)}}function Fi(e,t,l){var n,o,s,f;if(le.unmount&&le.unmount(e),!(n=e.ref)||n.current&&n.current!=e.__e||Hi(n,null,t,e),n=e.__c){if(n.componentWillUnmount)try{n.componentWillUnmount()}catch(c){le.__e(c,t)}n.__P=n.__n=null}if(n=e.__k)for(f=0;f<n.length;f++)n[f]&&Fi(n[f],t,typeof e.type!="function"||l&&!e.props.__P);!l&&(n=e.__c)&&(n=n.__z)&&(o=Ln(n,s=[]))&&(n==e.__e&&s.some(ul),ul(o),ul(n)),l||ul(e.__e),e.__e=e.__c=e.__=null}function Hf(e,t,l){return this.constructor(e,l)}function Ff(e,t){var l,n,o,s;le.__&&le.__(e,t),t.nodeType==9&&(t=t.documentElement),n=(l=e&&32&e.__u)?null:t.__k,t.__k=cl(Ot,{children:[e]}),o=[],s=[],Li(t,t.__k,n||Fn,Fn,t.namespaceURI,n?null:t.firstChild?Rn.call(t.childNodes):null,o,n?n.__e:t.firstChild,l,s),rr(o,t.__k,s),t.__k.props.children=null}function Kc(e,t){e&&typeof e=="object"&&(e.__u|=32),Ff(e,t)}function Jc(e){function t(l){var n,o;return this.getChildContext||(n=new Set,(o={})[t.__c]=this,this.getChildContext=function(){return o},this.shouldComponentUpdate=function(s){this.props.value!=s.value&&n.forEach(function(f){f.__g|=4,Pi(f)})},this.sub=function(s){n.add(s);var f=s.componentWillUnmount;s.componentWillUnmount=function(){n.delete(s),f&&f.call(s)}}),l.children}return t.__c="__cC"+Xo++,t.__=e,t.Provider=(t.Consumer=function(l,n){return l.children(n)}).contextType=t,t}function Nf(e){return e.children}function Zc(e,t){return cl(Nf,{__P:t,children:e})}le={__e:function(e,t,l,n){for(var o,s,f;t=t.__;)if((o=t.__c)&&!(1&o.__g)){o.__g|=4;try{if((f=(s=o.constructor)&&s.getDerivedStateFromError)&&o.setState(s.getDerivedStateFromError(e)),o.componentDidCatch&&(o.componentDidCatch(e,n||{}),f=1),f&&8&o.__g)return void(o.__g|=2)}catch(c){e=c}}throw Hn=0,e}},Jo=0,Di=function(e){return e!=null&&e.constructor===cn},zl.prototype.setState=function(e,t){var l=this.__s;l&&l!=this.state||(l=this.__s=qt({},this.state)),typeof e=="function"&&(e=e(qt({},l),this.props)),e&&(qt(l,e),this.__v&&(t&&this.__k.push(t),Pi(this)))},zl.prototype.forceUpdate=function(e){this.__v&&(this.__g|=4,e&&this.__h.push(e),Pi(this))},zl.prototype.render=Ot,Yt=[],Hn=0,Zo=function(e,t){return e.__v.__b-t.__v.__b},Cn=Symbol(),Qo=/(PointerCapture)$|Capture$/i,Ci=0,Ai={},Xo=0;var Rt,ve,Ni,sr,Oi=Object.is,Wl=0,mr=[],Ri=[],Te=le,{__b:fr,__r:ur,diffed:cr,__c:ar,unmount:_r,__:pr}=Te;function al(e,t){Te.__h&&Te.__h(ve,e,Wl||t),Wl=0;var l=ve.__H||(ve.__H={__:[],__h:[]});return e>=l.__.length&&l.__.push({}),l.__[e]}function Of(e){return Wl=1,Rf(gr,e)}function Rf(e,t,l){var n=al(Rt++,2);if(n.t=e,!n.__c&&(n.__=[l?l(t):gr(void 0,t),function(s){var f=(n.__N||n.__)[0],c=n.t(f,s);Oi(f,c)||(n.__N=[c,n.__[1]],n.__c.setState({}))}],n.__c=ve,!ve.__f)){ve.__f=!0;var o=ve.shouldComponentUpdate;ve.shouldComponentUpdate=function(s,f,c){var _=this.__H;if(!_)return!0;var h=!1,d=this.props!=s;if(_.__.some(function(y){y.__N&&(h=!0,Oi(y.__[0],y.__N[0])||(d=!0))}),o){var g=o.call(this,s,f,c);return h?g||d:g}return!h||d}}return n.__}function zi(e,t){var l=al(Rt++,3);!Te.__s&&Ii(l.__H,t)&&(l.__P=!0,l.__=e,l.u=t,ve.__H.__h.push(l))}function Vf(e,t){var l=al(Rt++,4);!Te.__s&&Ii(l.__H,t)&&(l.__P=!1,l.__=e,l.u=t,ve.__h.push(l))}function Wi(e){return Wl=5,_l(function(){return{current:e}},[])}function ea(e,t,l){Wl=6,Vf(function(){if(typeof e=="function"){var n=e(t());return function(){e(null),typeof n=="function"&&n()}}if(e)return e.current=t(),function(){return e.current=null}},l==null?l:l.concat(e))}function _l(e,t){var l=al(Rt++,7);return Ii(l.__H,t)&&(l.__=e(),l.__H=t),l.__}function ta(e,t){return Wl=8,_l(function(){return e},t)}function la(e){var t=ve.context[e.__c],l=al(Rt++,9);return l.c=e,t?(l.__==null&&(l.__=!0,t.sub(ve)),t.props.value):e.__}function na(e,t){Te.useDebugValue&&Te.useDebugValue(t?t(e):e)}function ia(e){var t=al(Rt++,10),l=Of();return t.__=e,ve.componentDidCatch||(ve.componentDidCatch=function(n,o){t.__&&t.__(n,o),l[1](n)}),[l[0],function(){return l[1]()}]}function oa(){var e=al(Rt++,11);if(!e.__){for(var t=ve.__v;!t.__m&&t.__;)t=t.__;var l=t.__m||(t.__m=[0,0]);e.__="P"+l[0]+"-"+l[1]++}return e.__}function zf(){var e;do{for(;e=Ri.shift();)try{an(e)}catch(l){Te.__e(l,{__:(e=e.__P)&&e.__v})}for(;e=mr.shift();){var t=e.__H;if(e.__P&&t)try{t.__h.some(an),t.__h.some(Vi),t.__h=[]}catch(l){t.__h=[],Te.__e(l,e.__v)}}}while(Ri.length)}Te.__b=function(e){ve=null,fr&&fr(e)},Te.__=function(e,t){e&&t.__k&&t.__k.__m&&(e.__m=t.__k.__m),pr&&pr(e,t)},Te.__r=function(e){ur&&ur(e),Rt=0;var t=(ve=e.__c).__H;t&&(Ni==ve?ve.__h=[]:(t.__h.some(an),t.__h.some(Vi),Rt=0),t.__h=[],t.__.some(function(l){l.__N&&(l.__=l.__N),l.u=l.__N=void 0})),Ni=ve},Te.diffed=function(e){cr&&cr(e);var t=e.__c;t&&t.__H&&(t.__H.__h.length&&dr(mr.push(t)),t.__H.__.some(function(l){l.u&&(l.__H=l.u)})),Ni=ve=null},Te.__c=function(e,t){t.some(function(l){try{l.__h.some(an),l.__h=l.__h.filter(function(n){return!n.__||Vi(n)})}catch(n){l.__h=[function(){throw n}]}}),ar&&ar(e,t)},Te.unmount=function(e){_r&&_r(e);var t,l,n=e.__c;n&&n.__H&&(n.__H.__.some(function(o){try{if(o.__P&&o.__c){if(l===void 0){for(l=e.__;l&&(!l.__c||!l.__c.__P);)l=l.__;l=l&&l.__c}o.__P=l,dr(Ri.push(o))}else an(o)}catch(s){t=s}}),n.__H=void 0,t&&Te.__e(t,n.__v))};var hr=typeof requestAnimationFrame=="function";function Wf(e){var t,l=function(){clearTimeout(n),hr&&cancelAnimationFrame(t),setTimeout(e)},n=setTimeout(l,35);hr&&(t=requestAnimationFrame(l))}function dr(e){e!=1&&sr==Te.requestAnimationFrame||((sr=Te.requestAnimationFrame)||Wf)(zf)}function an(e){var t=ve,l=e.__c;typeof l=="function"&&(e.__c=void 0,l()),ve=t}function Vi(e){var t=ve;e.__c=e.__(),ve=t}function Ii(e,t){return!e||e.length!=t.length||t.some(function(l,n){return!Oi(l,e[n])})}function gr(e,t){return typeof t=="function"?t(e):t}var If=Symbol.for("preact-signals");function In(){if(!(Vt>1)){var e,t=!1;(function(){var o=zn;zn=void 0;while(o!==void 0){var s=o.S;if(s.v===o.v){for(var f=s.t;f!==void 0;f=f.x)if(f.i===o.i)f.i=s.i}o=o.o}})();while(_n!==void 0){var l=_n;_n=void 0,Vn++;while(l!==void 0){var n=l.u;if(l.u=void 0,l.f&=-3,!(8&l.f)&&yr(l))try{l.c()}catch(o){if(!t)e=o,t=!0}l=n}}if(Vn=0,Vt--,t)throw e}else Vt--}function Il(e){if(Vt>0)return e();Ui=++Uf,Vt++;try{return e()}finally{In()}}var ot,be=void 0;function Ul(e){var t=be,l=ot;be=void 0,ot=void 0;try{return e()}finally{be=t,ot=l}}var _n=void 0,Vt=0,Vn=0,Uf=0,Ui=0,zn=void 0,Wn=0;function vr(e){if(be!==void 0){var t=e.n;if(t===void 0||t.t!==be){if(t={i:0,S:e,p:be.s,n:void 0,t:be,e:void 0,x:void 0,r:t},be.s!==void 0)be.s.n=t;if(be.s=t,e.n=t,32&be.f)e.S(t);return t}else if(t.i===-1){if(t.i=0,t.n!==void 0){if(t.n.p=t.p,t.p!==void 0)t.p.n=t.n;t.p=be.s,t.n=void 0,be.s.n=t,be.s=t}return t}}}function Le(e,t){this.v=e,this.i=0,this.n=void 0,this.t=void 0,this.l=0,this.W=t==null?void 0:t.watched,this.Z=t==null?void 0:t.unwatched,this.name=t==null?void 0:t.name}Le.prototype.brand=If;Le.prototype.h=function(){return!0};Le.prototype.S=function(e){var t=this,l=this.t;if(l!==e&&e.e===void 0)if(e.x=l,this.t=e,l!==void 0)l.e=e;else Ul(function(){var n;(n=t.W)==null||n.call(t)})};Le.prototype.U=function(e){var t=this;if(this.t!==void 0){var{e:l,x:n}=e;if(l!==void 0)l.x=n,e.e=void 0;if(n!==void 0)n.e=l,e.x=void 0;if(e===this.t){if(this.t=n,n===void 0)Ul(function(){var o;(o=t.Z)==null||o.call(t)})}}};Le.prototype.subscribe=function(e){var t=this;return Jt(function(){var l=t.value;Ul(function(){return e(l)})},{name:"sub"})};Le.prototype.valueOf=function(){return this.value};Le.prototype.toString=function(){return this.value+""};Le.prototype.toJSON=function(){return this.value};Le.prototype.peek=function(){var e=this;return Ul(function(){return e.value})};Object.defineProperty(Le.prototype,"value",{get:function(){var e=vr(this);if(e!==void 0)e.i=this.i;return this.v},set:function(e){if(e!==this.v){if(Vn>100)throw Error("Cycle detected");(function(l){if(Vt!==0&&Vn===0){if(l.l!==Ui)l.l=Ui,zn={S:l,v:l.v,i:l.i,o:zn}}})(this),this.v=e,this.i++,Wn++,Vt++;try{for(var t=this.t;t!==void 0;t=t.x)t.t.N()}finally{In()}}}});function Un(e,t){return new Le(e,t)}function yr(e){for(var t=e.s;t!==void 0;t=t.n)if(t.S.i!==t.i||!t.S.h()||t.S.i!==t.i)return!0;return!1}function wr(e){for(var t=e.s;t!==void 0;t=t.n){var l=t.S.n;if(l!==void 0)t.r=l;if(t.S.n=t,t.i=-1,t.n===void 0){e.s=t;break}}}function Sr(e){var t=e.s,l=void 0;while(t!==void 0){var n=t.p;if(t.i===-1){if(t.S.U(t),n!==void 0)n.n=t.n;if(t.n!==void 0)t.n.p=n}else l=t;if(t.S.n=t.r,t.r!==void 0)t.r=void 0;t=n}e.s=l}function pl(e,t){Le.call(this,void 0,t),this.x=e,this.s=void 0,this.g=Wn-1,this.f=4}pl.prototype=new Le;pl.prototype.h=function(){if(this.f&=-3,1&this.f)return!1;if((36&this.f)==32)return!0;if(this.f&=-5,this.g===Wn)return!0;if(this.g=Wn,this.f|=1,this.i>0&&!yr(this))return this.f&=-2,!0;var e=be;try{wr(this),be=this;var t=this.x();if(16&this.f||this.v!==t||this.i===0)this.v=t,this.f&=-17,this.i++}catch(l){this.v=l,this.f|=16,this.i++}return be=e,Sr(this),this.f&=-2,!0};pl.prototype.S=function(e){if(this.t===void 0){this.f|=36;for(var t=this.s;t!==void 0;t=t.n)t.S.S(t)}Le.prototype.S.call(this,e)};pl.prototype.U=function(e){if(this.t!==void 0){if(Le.prototype.U.call(this,e),this.t===void 0){this.f&=-33;for(var t=this.s;t!==void 0;t=t.n)t.S.U(t)}}};pl.prototype.N=function(){if(!(2&this.f)){this.f|=6;for(var e=this.t;e!==void 0;e=e.x)e.t.N()}};Object.defineProperty(pl.prototype,"value",{get:function(){if(1&this.f)throw Error("Cycle detected");var e=vr(this);if(this.h(),e!==void 0)e.i=this.i;if(16&this.f)throw this.v;return this.v}});function pn(e,t){return new pl(e,t)}function kr(e){var t=e.j;if(e.j=void 0,typeof t=="function"){Vt++;var l=be;be=void 0;try{t()}catch(n){throw e.f&=-2,e.f|=8,Gi(e),n}finally{be=l,In()}}}function Gi(e){for(var t=e.s;t!==void 0;t=t.n)t.S.U(t);e.x=void 0,e.s=void 0,kr(e)}function Gf(e){if(be!==this)throw Error("Out-of-order effect");Sr(this),be=e,this.f&=-2;try{if(8&this.f)Gi(this)}finally{In()}}function Gl(e,t){if(this.x=e,this.j=void 0,this.s=void 0,this.u=void 0,this.f=32,this.name=t==null?void 0:t.name,ot)ot.push(this)}Gl.prototype.c=function(){var e=this.S();try{if(8&this.f)return;if(this.x===void 0)return;var t=this.x();if(typeof t=="function")this.j=t}finally{e()}};Gl.prototype.S=function(){if(1&this.f)throw Error("Cycle detected");this.f|=1,this.f&=-9,kr(this),wr(this),Vt++;var e=be;return be=this,Gf.bind(this,e)};Gl.prototype.N=function(){if(!(2&this.f))this.f|=2,this.u=_n,_n=this};Gl.prototype.d=function(){if(this.f|=8,!(1&this.f))Gi(this)};Gl.prototype.dispose=function(){this.d()};function Jt(e,t){var l=new Gl(e,t);try{l.c()}catch(o){throw l.d(),o}var n=l.d.bind(l);return n[Symbol.dispose]=n,n}function ji(e){return function(){var t=arguments,l=this;return Il(function(){return Ul(function(){return e.apply(l,[].slice.call(t))})})}}function jf(){var e=ot;return ot=[],function(){var t=ot;if(ot&&e)e=e.concat(ot);return ot=e,t}}var br=function(e,t){t.push(e);for(var l=Object.prototype.toString.call(e)==="[object Object]",n=Object.create(null),o=e;o&&o!==Object.prototype;o=l&&Object.getPrototypeOf(o)){var s=Object.getOwnPropertyDescriptors(o);for(var f in s)if(!n[f]){n[f]=!0;var c=s[f].value;if(typeof c=="function"){if(f!=="constructor")e[f]=ji(c)}else if(o===e&&typeof c=="object"&&c!==null&&!("brand"in c)&&t.indexOf(c)<0)br(c,t)}}};function Bf(e){return function(){var t,l,n=jf();try{l=e.apply(void 0,[].slice.call(arguments))}catch(s){var o=ot;if(ot=void 0,o)try{Il(function(){for(var f=0;f<o.length;f++)try{o[f].dispose()}catch(c){}})}catch(f){}throw s}finally{t=n()}return br(l,[]),l[Symbol.dispose]=ji(function(){if(t)for(var s=0;s<t.length;s++)t[s].dispose();t=void 0}),l}}var Bi,jl,Gn,$f=typeof window<"u"&&!!window.__PREACT_SIGNALS_DEVTOOLS__,xr=[],Tr=[];Jt(function(){Bi=this.N})();function Bl(e,t){le[e]=t.bind(null,le[e]||function(){})}function hn(e){if(Gn){var t=Gn;Gn=void 0,t()}Gn=e&&e.S()}function Er(e){var t=this,l=e.data,n=qf(l);n.name="ReactiveDom",n.value=l;var o=_l(function(){var c=t,_=t.__v;while(_=_.__)if(_.__c){_.__c.__$f|=4;break}var h=pn(function(){var m=n.value.value;return m===0?0:m===!0?"":m||""}),d=pn(function(){return!Array.isArray(h.value)&&!Di(h.value)}),g=Jt(function(){if(this.N=Mr,d.value){var m=h.value;if(c.__v&&c.__v.__e&&c.__v.__e.nodeType===3)c.__v.__e.data=m}}),y=t.__$u.d;return t.__$u.d=function(){g(),y.call(this)},[d,h]},[]),s=o[0],f=o[1];return s.value?f.peek():f.value}Er.displayName="ReactiveTextNode";Object.defineProperties(Le.prototype,{constructor:{configurable:!0,value:er(Ot,null).constructor},type:{configurable:!0,value:Er},props:{configurable:!0,get:function(){var e=this;return{data:{get value(){return e.value}}}}},__b:{configurable:!0,value:1}});Bl("__b",function(e,t){if(hn(),jl=void 0,typeof t.type=="string"){var l,n=t.props;for(var o in n)if(o!=="children"){var s=n[o];if(s instanceof Le){if(!l)t.__np=l={};l[o]=s,n[o]=s.peek()}}}e(t)});Bl("__r",function(e,t){if(e(t),t.type!==Ot){hn();var l,n=t.__c;if(n){if(n.__$f&=-2,(l=n.__$u)===void 0)n.__$u=l=function(o,s){var f;return Jt(function(){f=this},{name:s}),f.c=o,f}(function(o){return function(){var s;if($f)(s=this.y)==null||s.call(this);o.__$f|=1,o.setState({})}}(n),typeof t.type=="function"?t.type.displayName||t.type.name:"")}jl=n,hn(l)}});Bl("__e",function(e,t,l,n){hn(),jl=void 0,e(t,l,n)});Bl("diffed",function(e,t){hn(),jl=void 0;var l;if(typeof t.type=="string"&&(l=t.__e)){var{__np:n,props:o}=t,s=l.U;if(s)for(var f in s){var c=s[f];if(!(c===void 0||n&&(f in n)))c.d(),s[f]=void 0}if(n){if(!s)s={},l.U=s;for(var _ in n){var h=s[_],d=n[_];if(h===void 0)h=Yf(l,_,d,o),s[_]=h;else h.o(d,o)}}}e(t)});function Yf(e,t,l,n){var o=t in e&&e.ownerSVGElement===void 0,s=Un(l);return{o:function(f,c){s.value=f,n=c},d:Jt(function(){this.N=Mr;var f=s.value.value;if(n[t]!==f)if(n[t]=f,o)e[t]=f;else if(f!=null&&(f!==!1||t[4]==="-"))e.setAttribute(t,f);else e.removeAttribute(t)})}}Bl("unmount",function(e,t){if(typeof t.type=="string"){var l=t.__e;if(l){var n=l.U;if(n){l.U=void 0;for(var o in n){var s=n[o];if(s)s.d()}}}var f=t.__np;if(f){var c=t.props;for(var _ in f)c[_]=f[_]}t.__np=void 0}else{var h=t.__c;if(h){h.__$f|=8;var d=h.__$u;if(d)h.__$u=void 0,d.d()}}e(t)});Bl("__h",function(e,t,l,n){if(n<3)t.__$f|=2;e(t,l,n)});zl.prototype.shouldComponentUpdate=function(e,t){if(this.__R)return!0;var l=this.__$u,n=l&&l.s!==void 0;for(var o in t)return!0;if(this.__f||typeof this.u=="boolean"&&this.u===!0){var s=2&this.__$f;if(!(n||s||4&this.__$f))return!0;if(1&this.__$f)return!0}else{if(!(n||4&this.__$f))return!0;if(3&this.__$f)return!0}for(var f in e)if(f!=="__source"&&e[f]!==this.props[f])return!0;for(var c in this.props)if(!(c in e))return!0;return!1};function qf(e,t){return _l(function(){return Un(e,t)},[])}function aa(e,t){var l=Wi(e);return l.current=e,jl.__$f|=4,_l(function(){return pn(function(){return l.current()},t)},[])}var Kf=typeof requestAnimationFrame>"u"?setTimeout:function(e){var t=function(){clearTimeout(l),cancelAnimationFrame(n),e()},l=setTimeout(t,35),n=requestAnimationFrame(t)},Jf=function(e){queueMicrotask(function(){queueMicrotask(e)})};function Zf(){Il(function(){var e;while(e=xr.shift())Bi.call(e)})}function Qf(){if(xr.push(this)===1)(le.requestAnimationFrame||Kf)(Zf)}function Xf(){Il(function(){var e;while(e=Tr.shift())Bi.call(e)})}function Mr(){if(Tr.push(this)===1)(le.requestAnimationFrame||Jf)(Xf)}function _a(e,t){var l=Wi(e);l.current=e;var n=jl;zi(function(){return Jt(function(){if(this.N=Qf,!(n&&8&n.__$f))return l.current()},t)},[])}function pa(e){var t=_l(function(){return e()},[]);return zi(function(){return t[Symbol.dispose]},[t]),t}var eu=Symbol.for("pv"),tu=0;function Ar(e,t,l,n,o,s){t||(t={});var f,c,_=t;if("ref"in _&&typeof e!="function")for(c in _={},t)c=="ref"?f=t[c]:_[c]=t[c];var h={type:e,props:_,key:l,ref:f,__k:null,__:null,__b:0,__e:null,__c:null,constructor:eu,__v:--tu,__i:-1,__u:0};return(o||s)&&(h.__source=o,h.__self=s),le.vnode&&le.vnode(h),h}var lu="u-hz",nu="u-vt",iu="u-title",ou="u-wrap",ru="u-under",su="u-over",fu="u-axis",ml="u-off",uu="u-select",cu="u-cursor-x",au="u-cursor-y",_u="u-cursor-pt",pu="u-legend",hu="u-live",du="u-inline",mu="u-series",gu="u-marker",Pr="u-label",vu="u-value";var Dr="#0000";var Ql=typeof window<"u",Ji=Ql?document:null,Yl=Ql?window:null,yu=Ql?navigator:null,se,jn;function Zi(){let e=devicePixelRatio;if(se!=e)se=e,jn&&Xi("change",jn,Zi),jn=matchMedia(\`(min-resolution: \${se-0.001}dppx) and (max-resolution: \${se+0.001}dppx)\`),gl("change",jn,Zi),Yl.dispatchEvent(new CustomEvent("dppxchange"))}function rt(e,t){if(t!=null){let l=e.classList;!l.contains(t)&&l.add(t)}}function Qi(e,t){let l=e.classList;l.contains(t)&&l.remove(t)}function ye(e,t,l){e.style[t]=l+"px"}function kt(e,t,l,n){let o=Ji.createElement(e);if(t!=null)rt(o,t);if(l!=null)l.insertBefore(o,n);return o}function dt(e,t){return kt("div",e,t)}var Cr=new WeakMap;function Lt(e,t,l,n,o){let s="translate("+t+"px,"+l+"px)",f=Cr.get(e);if(s!=f)if(e.style.transform=s,Cr.set(e,s),t<0||l<0||t>n||l>o)rt(e,ml);else Qi(e,ml)}var Lr=new WeakMap;function Hr(e,t,l){let n=t+l,o=Lr.get(e);if(n!=o)Lr.set(e,n),e.style.background=t,e.style.borderColor=l}var Fr=new WeakMap;function Nr(e,t,l,n){let o=t+""+l,s=Fr.get(e);if(o!=s)Fr.set(e,o),e.style.height=l+"px",e.style.width=t+"px",e.style.marginLeft=n?-t/2+"px":0,e.style.marginTop=n?-l/2+"px":0}var ro={passive:!0},wu={...ro,capture:!0};function gl(e,t,l,n){t.addEventListener(e,l,n?wu:ro)}function Xi(e,t,l,n){t.removeEventListener(e,l,ro)}Ql&&Zi();function bt(e,t,l,n){let o;l=l||0,n=n||t.length-1;let s=n<=2147483647;while(n-l>1)if(o=s?l+n>>1:st((l+n)/2),t[o]<e)l=o;else n=o;if(e-t[l]<=t[n]-e)return l;return n}function us(e){return(l,n,o)=>{let s=-1,f=-1;for(let c=n;c<=o;c++)if(e(l[c])){s=c;break}for(let c=o;c>=n;c--)if(e(l[c])){f=c;break}return[s,f]}}var cs=(e)=>e!=null,as=(e)=>e!=null&&e>0,Jn=us(cs),Su=us(as);function ku(e,t,l,n=0,o=!1){let s=o?Su:Jn,f=o?as:cs;[t,l]=s(e,t,l);let c=e[t],_=e[t];if(t>-1)if(n==1)c=e[t],_=e[l];else if(n==-1)c=e[l],_=e[t];else for(let h=t;h<=l;h++){let d=e[h];if(f(d)){if(d<c)c=d;else if(d>_)_=d}}return[c??_e,_??-_e]}function Zn(e,t,l,n){let o=Vr(e),s=Vr(t);if(e==t)if(o==-1)e*=l,t/=l;else e/=l,t*=l;let f=l==10?zt:_s,c=o==1?st:mt,_=s==1?mt:st,h=c(f(Fe(e))),d=_(f(Fe(t))),g=ql(l,h),y=ql(l,d);if(l==10){if(h<0)g=pe(g,-h);if(d<0)y=pe(y,-d)}if(n||l==2)e=g*o,t=y*s;else e=ms(e,g),t=Qn(t,y);return[e,t]}function so(e,t,l,n){let o=Zn(e,t,l,n);if(e==0)o[0]=0;if(t==0)o[1]=0;return o}var fo=0.1,Or={mode:3,pad:fo},gn={pad:0,soft:null,mode:0},bu={min:gn,max:gn};function qn(e,t,l,n){if(Xn(l))return Rr(e,t,l);return gn.pad=l,gn.soft=n?0:null,gn.mode=n?3:0,Rr(e,t,bu)}function oe(e,t){return e==null?t:e}function xu(e,t,l){t=oe(t,0),l=oe(l,e.length-1);while(t<=l){if(e[t]!=null)return!0;t++}return!1}function Rr(e,t,l){let{min:n,max:o}=l,s=oe(n.pad,0),f=oe(o.pad,0),c=oe(n.hard,-_e),_=oe(o.hard,_e),h=oe(n.soft,_e),d=oe(o.soft,-_e),g=oe(n.mode,0),y=oe(o.mode,0),m=t-e,x=zt(m),A=Je(Fe(e),Fe(t)),M=zt(A),C=Fe(M-x);if(m<0.000000000000000000000001||C>10){if(m=0,e==0||t==0){if(m=0.000000000000000000000001,g==2&&h!=_e)s=0;if(y==2&&d!=-_e)f=0}}let w=m||A||1000,P=zt(w),k=ql(10,st(P)),q=w*(m==0?e==0?0.1:1:s),N=pe(ms(e-q,k/10),24),K=e>=h&&(g==1||g==3&&N<=h||g==2&&N>=h)?h:_e,U=Je(c,N<K&&e>=K?K:xt(K,N)),Z=w*(m==0?t==0?0.1:1:f),I=pe(Qn(t+Z,k/10),24),E=t<=d&&(y==1||y==3&&I>=d||y==2&&I<=d)?d:-_e,G=xt(_,I>E&&t<=E?E:Je(E,I));if(U==G&&U==0)G=100;return[U,G]}var Tu=new Intl.NumberFormat(Ql?yu.language:"en-US"),uo=(e)=>Tu.format(e),ft=Math,{PI:Yn,abs:Fe,floor:st,round:He,ceil:mt,min:xt,max:Je,pow:ql,sign:Vr,log10:zt,log2:_s}=ft,Eu=(e,t=1)=>ft.sinh(e)*t,$i=(e,t=1)=>ft.asinh(e/t),_e=1/0;function zr(e){return(zt((e^e>>31)-(e>>31))|0)+1}function eo(e,t,l){return xt(Je(e,t),l)}function ps(e){return typeof e=="function"}function ee(e){return ps(e)?e:()=>e}var Mu=()=>{},hs=(e)=>e,ds=(e,t)=>t,Au=(e)=>null,Wr=(e)=>!0,Ir=(e,t)=>e==t,Pu=/\\.\\d*?(?=9{6,}|0{6,})/gm,vl=(e)=>{if(vs(e)||Qt.has(e))return e;let t=\`\${e}\`,l=t.match(Pu);if(l==null)return e;let n=l[0].length-1;if(t.indexOf("e-")!=-1){let[o,s]=t.split("e");return+\`\${vl(o)}e\${s}\`}return pe(e,n)};function hl(e,t){return vl(pe(vl(e/t))*t)}function Qn(e,t){return vl(mt(vl(e/t))*t)}function ms(e,t){return vl(st(vl(e/t))*t)}function pe(e,t=0){if(vs(e))return e;let l=10**t,n=e*l*(1+Number.EPSILON);return He(n)/l}var Qt=new Map;function gs(e){return((""+e).split(".")[1]||"").length}function yn(e,t,l,n){let o=[],s=n.map(gs);for(let f=t;f<l;f++){let c=Fe(f),_=pe(ql(e,f),c);for(let h=0;h<n.length;h++){let d=e==10?+\`\${n[h]}e\${f}\`:n[h]*_,g=(f>=0?0:c)+(f>=s[h]?0:s[h]),y=e==10?d:pe(d,g);o.push(y),Qt.set(y,g)}}return o}var vn={},co=[],Kl=[null,null],Zt=Array.isArray,vs=Number.isInteger,Du=(e)=>e===void 0;function Ur(e){return typeof e=="string"}function Xn(e){let t=!1;if(e!=null){let l=e.constructor;t=l==null||l==Object}return t}function Cu(e){return e!=null&&typeof e=="object"}var Lu=Object.getPrototypeOf(Uint8Array),ys="__proto__";function Jl(e,t=Xn){let l;if(Zt(e)){let n=e.find((o)=>o!=null);if(Zt(n)||t(n)){l=Array(e.length);for(let o=0;o<e.length;o++)l[o]=Jl(e[o],t)}else l=e.slice()}else if(e instanceof Lu)l=e.slice();else if(t(e)){l={};for(let n in e)if(n!=ys)l[n]=Jl(e[n],t)}else l=e;return l}function Pe(e){let t=arguments;for(let l=1;l<t.length;l++){let n=t[l];for(let o in n)if(o!=ys)if(Xn(e[o]))Pe(e[o],Jl(n[o]));else e[o]=Jl(n[o])}return e}var Hu=0,Fu=1,Nu=2;function Ou(e,t,l){for(let n=0,o,s=-1;n<t.length;n++){let f=t[n];if(f>s){o=f-1;while(o>=0&&e[o]==null)e[o--]=null;o=f+1;while(o<l&&e[o]==null)e[s=o++]=null}}}function Ru(e,t){if(Wu(e)){let f=e[0].slice();for(let c=1;c<e.length;c++)f.push(...e[c].slice(1));if(!Iu(f[0]))f=zu(f);return f}let l=new Set;for(let f=0;f<e.length;f++){let _=e[f][0],h=_.length;for(let d=0;d<h;d++)l.add(_[d])}let n=[Array.from(l).sort((f,c)=>f-c)],o=n[0].length,s=new Map;for(let f=0;f<o;f++)s.set(n[0][f],f);for(let f=0;f<e.length;f++){let c=e[f],_=c[0];for(let h=1;h<c.length;h++){let d=c[h],g=Array(o).fill(void 0),y=t?t[f][h]:Fu,m=[];for(let x=0;x<d.length;x++){let A=d[x],M=s.get(_[x]);if(A===null){if(y!=Hu){if(g[M]=A,y==Nu)m.push(M)}}else g[M]=A}Ou(g,m,o),n.push(g)}}return n}var Vu=typeof queueMicrotask>"u"?(e)=>Promise.resolve().then(e):queueMicrotask;function zu(e){let t=e[0],l=t.length,n=Array(l);for(let s=0;s<n.length;s++)n[s]=s;n.sort((s,f)=>t[s]-t[f]);let o=[];for(let s=0;s<e.length;s++){let f=e[s],c=Array(l);for(let _=0;_<l;_++)c[_]=f[n[_]];o.push(c)}return o}function Wu(e){let t=e[0][0],l=t.length;for(let n=1;n<e.length;n++){let o=e[n][0];if(o.length!=l)return!1;if(o!=t){for(let s=0;s<l;s++)if(o[s]!=t[s])return!1}}return!0}function Iu(e,t=100){let l=e.length;if(l<=1)return!0;let n=0,o=l-1;while(n<=o&&e[n]==null)n++;while(o>=n&&e[o]==null)o--;if(o<=n)return!0;let s=Je(1,st((o-n+1)/t));for(let f=e[n],c=n+s;c<=o;c+=s){let _=e[c];if(_!=null){if(_<=f)return!1;f=_}}return!0}var ws=["January","February","March","April","May","June","July","August","September","October","November","December"],Ss=["Sunday","Monday","Tuesday","Wednesday","Thursday","Friday","Saturday"];function ks(e){return e.slice(0,3)}var Uu=Ss.map(ks),Gu=ws.map(ks),ju={MMMM:ws,MMM:Gu,WWWW:Ss,WWW:Uu};function dn(e){return(e<10?"0":"")+e}function Bu(e){return(e<10?"00":e<100?"0":"")+e}var $u={YYYY:(e)=>e.getFullYear(),YY:(e)=>(e.getFullYear()+"").slice(2),MMMM:(e,t)=>t.MMMM[e.getMonth()],MMM:(e,t)=>t.MMM[e.getMonth()],MM:(e)=>dn(e.getMonth()+1),M:(e)=>e.getMonth()+1,DD:(e)=>dn(e.getDate()),D:(e)=>e.getDate(),WWWW:(e,t)=>t.WWWW[e.getDay()],WWW:(e,t)=>t.WWW[e.getDay()],HH:(e)=>dn(e.getHours()),H:(e)=>e.getHours(),h:(e)=>{let t=e.getHours();return t==0?12:t>12?t-12:t},AA:(e)=>e.getHours()>=12?"PM":"AM",aa:(e)=>e.getHours()>=12?"pm":"am",a:(e)=>e.getHours()>=12?"p":"a",mm:(e)=>dn(e.getMinutes()),m:(e)=>e.getMinutes(),ss:(e)=>dn(e.getSeconds()),s:(e)=>e.getSeconds(),fff:(e)=>Bu(e.getMilliseconds())};function ao(e,t){t=t||ju;let l=[],n=/\\{([a-z]+)\\}|[^{]+/gi,o;while(o=n.exec(e))l.push(o[0][0]=="{"?$u[o[1]]:o[0]);return(s)=>{let f="";for(let c=0;c<l.length;c++)f+=typeof l[c]=="string"?l[c]:l[c](s,t);return f}}var Yu=new Intl.DateTimeFormat().resolvedOptions().timeZone;function qu(e,t){let l;if(t=="UTC"||t=="Etc/UTC")l=new Date(+e+e.getTimezoneOffset()*60000);else if(t==Yu)l=e;else l=new Date(e.toLocaleString("en-US",{timeZone:t})),l.setMilliseconds(e.getMilliseconds());return l}var bs=(e)=>e%1==0,Kn=[1,2,2.5,5],Ku=yn(10,-32,0,Kn),xs=yn(10,0,32,Kn),Ju=xs.filter(bs),dl=Ku.concat(xs),_o=\`
+\`,Ts="{YYYY}",Gr=_o+Ts,Es="{M}/{D}",mn=_o+Es,Bn=mn+"/{YY}",Ms="{aa}",Zu="{h}:{mm}",$l=Zu+Ms,jr=_o+$l,Br=":{ss}",ue=null;function As(e){let t=e*1000,l=t*60,n=l*60,o=n*24,s=o*30,f=o*365,_=(e==1?yn(10,0,3,Kn).filter(bs):yn(10,-3,0,Kn)).concat([t,t*5,t*10,t*15,t*30,l,l*5,l*10,l*15,l*30,n,n*2,n*3,n*4,n*6,n*8,n*12,o,o*2,o*3,o*4,o*5,o*6,o*7,o*8,o*9,o*10,o*15,s,s*2,s*3,s*4,s*6,f,f*2,f*5,f*10,f*25,f*50,f*100]),h=[[f,Ts,ue,ue,ue,ue,ue,ue,1],[o*28,"{MMM}",Gr,ue,ue,ue,ue,ue,1],[o,Es,Gr,ue,ue,ue,ue,ue,1],[n,"{h}"+Ms,Bn,ue,mn,ue,ue,ue,1],[l,$l,Bn,ue,mn,ue,ue,ue,1],[t,Br,Bn+" "+$l,ue,mn+" "+$l,ue,jr,ue,1],[e,Br+".{fff}",Bn+" "+$l,ue,mn+" "+$l,ue,jr,ue,1]];function d(g){return(y,m,x,A,M,C)=>{let w=[],P=M>=f,k=M>=s&&M<f,q=g(x),N=pe(q*e,3),K=Yi(q.getFullYear(),P?0:q.getMonth(),k||P?1:q.getDate()),U=pe(K*e,3);if(k||P){let Z=k?M/s:0,I=P?M/f:0,E=N==U?N:pe(Yi(K.getFullYear()+I,K.getMonth()+Z,1)*e,3),G=new Date(He(E/e)),L=G.getFullYear(),B=G.getMonth();for(let W=0;E<=A;W++){let te=Yi(L+I*W,B+Z*W,1),z=te-g(pe(te*e,3));if(E=pe((+te+z)*e,3),E<=A)w.push(E)}}else{let Z=M>=o?o:M,I=st(x)-st(N),E=U+I+Qn(N-U,Z);w.push(E);let G=g(E),L=G.getHours()+G.getMinutes()/l+G.getSeconds()/n,B=M/n,W=y.axes[m]._space,te=C/W;while(!0){if(E=pe(E+M,e==1?0:3),E>A)break;if(B>1){let z=st(pe(L+B,6))%24,ne=g(E).getHours()-z;if(ne>1)ne=-1;E-=ne*n,L=(L+B)%24;let ce=w[w.length-1];if(pe((E-ce)/M,3)*te>=0.7)w.push(E)}else w.push(E)}}return w}}return[_,h,d]}var[Qu,Xu,ec]=As(1),[tc,lc,nc]=As(0.001);yn(2,-53,53,[1]);function $r(e,t){return e.map((l)=>l.map((n,o)=>o==0||o==8||n==null?n:t(o==1||l[8]==0?n:l[1]+n)))}function Yr(e,t){return(l,n,o,s,f)=>{let c=t.find((x)=>f>=x[0])||t[t.length-1],_,h,d,g,y,m;return n.map((x)=>{let A=e(x),M=A.getFullYear(),C=A.getMonth(),w=A.getDate(),P=A.getHours(),k=A.getMinutes(),q=A.getSeconds(),N=M!=_&&c[2]||C!=h&&c[3]||w!=d&&c[4]||P!=g&&c[5]||k!=y&&c[6]||q!=m&&c[7]||c[1];return _=M,h=C,d=w,g=P,y=k,m=q,N(A)})}}function ic(e,t){let l=ao(t);return(n,o,s,f,c)=>o.map((_)=>l(e(_)))}function Yi(e,t,l){return new Date(e,t,l)}function qr(e,t){return t(e)}var oc="{YYYY}-{MM}-{DD} {h}:{mm}{aa}";function Kr(e,t){return(l,n,o,s)=>s==null?"--":t(e(n))}function rc(e,t){let l=e.series[t];return l.width?l.stroke(e,t):l.points.width?l.points.stroke(e,t):null}function sc(e,t){return e.series[t].fill(e,t)}var fc={show:!0,live:!0,isolate:!1,mount:Mu,markers:{show:!0,width:2,stroke:rc,fill:sc,dash:"solid"},idx:null,idxs:null,values:[]};function uc(e,t){let l=e.cursor.points,n=dt(),o=l.size(e,t);ye(n,"width",o),ye(n,"height",o);let s=o/-2;ye(n,"marginLeft",s),ye(n,"marginTop",s);let f=l.width(e,t,o);return f&&ye(n,"borderWidth",f),n}function cc(e,t){let l=e.series[t].points;return l._fill||l._stroke}function ac(e,t){let l=e.series[t].points;return l._stroke||l._fill}function _c(e,t){return e.series[t].points.size}var qi=[0,0];function pc(e,t,l){return qi[0]=t,qi[1]=l,qi}function $n(e,t,l,n=!0){return(o)=>{o.button==0&&(!n||o.target==t)&&l(o)}}function Ki(e,t,l,n=!0){return(o)=>{(!n||o.target==t)&&l(o)}}var hc={show:!0,x:!0,y:!0,lock:!1,move:pc,points:{one:!1,show:uc,size:_c,width:0,stroke:ac,fill:cc},bind:{mousedown:$n,mouseup:$n,click:$n,dblclick:$n,mousemove:Ki,mouseleave:Ki,mouseenter:Ki},drag:{setScale:!0,x:!0,y:!1,dist:0,uni:null,click:(e,t)=>{t.stopPropagation(),t.stopImmediatePropagation()},_x:!1,_y:!1},focus:{dist:(e,t,l,n,o)=>n-o,prox:-1,bias:0},hover:{skip:[void 0],prox:null,bias:0},left:-10,top:-10,idx:null,dataIdx:null,idxs:null,event:null},Ps={show:!0,stroke:"rgba(0,0,0,0.07)",width:2},po=Pe({},Ps,{filter:ds}),Ds=Pe({},po,{size:10}),Cs=Pe({},Ps,{show:!1}),ho='12px system-ui, -apple-system, "Segoe UI", Roboto, "Helvetica Neue", Arial, "Noto Sans", sans-serif, "Apple Color Emoji", "Segoe UI Emoji", "Segoe UI Symbol", "Noto Color Emoji"',Ls="bold "+ho,Hs=1.5,Jr={show:!0,scale:"x",stroke:"#000",space:50,gap:5,alignTo:1,size:50,labelGap:0,labelSize:30,labelFont:Ls,side:2,grid:po,ticks:Ds,border:Cs,font:ho,lineGap:Hs,rotate:0},dc="Value",mc="Time",Zr={show:!0,scale:"x",auto:!1,sorted:1,min:_e,max:-_e,idxs:[]};function gc(e,t,l,n,o){return t.map((s)=>s==null?"":uo(s))}function vc(e,t,l,n,o,s,f){let c=[],_=Qt.get(o)||0;l=f?l:pe(Qn(l,o),_);for(let h=l;h<=n;h=pe(h+o,_))c.push(Object.is(h,-0)?0:h);return c}function to(e,t,l,n,o,s,f){let c=[],_=e.scales[e.axes[t].scale].log,h=_==10?zt:_s,d=st(h(l));if(o=ql(_,d),_==10)o=dl[bt(o,dl)];let g=l,y=o*_;if(_==10)y=dl[bt(y,dl)];do{if(c.push(g),g=g+o,_==10&&!Qt.has(g))g=pe(g,Qt.get(o));if(g>=y){if(o=g,y=o*_,_==10)y=dl[bt(y,dl)]}}while(g<=n);return c}function yc(e,t,l,n,o,s,f){let _=e.scales[e.axes[t].scale].asinh,h=n>_?to(e,t,Je(_,l),n,o):[_],d=n>=0&&l<=0?[0]:[];return(l<-_?to(e,t,Je(_,-n),-l,o):[_]).reverse().map((y)=>-y).concat(d,h)}var Fs=/./,wc=/[12357]/,Sc=/[125]/,Qr=/1/,lo=(e,t,l,n)=>e.map((o,s)=>t==4&&o==0||s%n==0&&l.test(o.toExponential()[o<0?1:0])?o:null);function kc(e,t,l,n,o){let s=e.axes[l],f=s.scale,c=e.scales[f],_=e.valToPos,h=s._space,d=_(10,f),g=_(9,f)-d>=h?Fs:_(7,f)-d>=h?wc:_(5,f)-d>=h?Sc:Qr;if(g==Qr){let y=Fe(_(1,f)-d);if(y<h)return lo(t.slice().reverse(),c.distr,g,mt(h/y)).reverse()}return lo(t,c.distr,g,1)}function bc(e,t,l,n,o){let s=e.axes[l],{scale:f,_space:c}=s,_=e.valToPos,h=Fe(_(1,f)-_(2,f));if(h<c)return lo(t.slice().reverse(),3,Fs,mt(c/h)).reverse();return t}function xc(e,t,l,n){return n==null?"--":t==null?"":uo(t)}var Xr={show:!0,scale:"y",stroke:"#000",space:30,gap:5,alignTo:1,size:50,labelGap:0,labelSize:30,labelFont:Ls,side:3,grid:po,ticks:Ds,border:Cs,font:ho,lineGap:Hs,rotate:0};function Tc(e,t){let l=3+(e||1)*2;return pe(l*t,3)}function Ec(e,t){let{scale:l,idxs:n}=e.series[0],o=e._data[0],s=e.valToPos(o[n[0]],l,!0),f=e.valToPos(o[n[1]],l,!0),c=Fe(f-s),_=e.series[t],h=c/(_.points.space*se);return n[1]-n[0]<=h}var es={scale:null,auto:!0,sorted:0,min:_e,max:-_e},Ns=(e,t,l,n,o)=>o,ts={show:!0,auto:!0,sorted:0,gaps:Ns,alpha:1,facets:[Pe({},es,{scale:"x"}),Pe({},es,{scale:"y"})]},ls={scale:"y",auto:!0,sorted:0,show:!0,spanGaps:!1,gaps:Ns,alpha:1,points:{show:Ec,filter:null},values:null,min:_e,max:-_e,idxs:[],path:null,clip:null};function Mc(e,t,l,n,o){return l/10}var Os={time:!0,auto:!0,distr:1,log:10,asinh:1,min:null,max:null,dir:1,ori:0},Ac=Pe({},Os,{time:!1,ori:1}),ns={};function Rs(e,t){let l=ns[e];if(!l){if(l={key:e,plots:[],sub(n){l.plots.push(n)},unsub(n){l.plots=l.plots.filter((o)=>o!=n)},pub(n,o,s,f,c,_,h){for(let d=0;d<l.plots.length;d++)l.plots[d]!=o&&l.plots[d].pub(n,o,s,f,c,_,h)}},e!=null)ns[e]=l}return l}var Zl=1,no=2;function yl(e,t,l){let n=e.mode,o=e.series[t],s=n==2?e._data[t]:e._data,{scales:f,bbox:c}=e,_=s[0],h=n==2?s[1]:s[t],d=n==2?f[o.facets[0].scale]:f[e.series[0].scale],g=n==2?f[o.facets[1].scale]:f[o.scale],{left:y,top:m,width:x,height:A}=c,{valToPosH:M,valToPosV:C}=e;return d.ori==0?l(o,_,h,d,g,M,C,y,m,x,A,ti,Xl,ni,zs,Is):l(o,_,h,d,g,C,M,m,y,A,x,li,en,vo,Ws,Us)}function mo(e,t){let l=0,n=0,o=oe(e.bands,co);for(let s=0;s<o.length;s++){let f=o[s];if(f.series[0]==t)l=f.dir;else if(f.series[1]==t)if(f.dir==1)n|=1;else n|=2}return[l,n==1?-1:n==2?1:n==3?2:0]}function Pc(e,t,l,n,o){let s=e.mode,f=e.series[t],c=s==2?f.facets[1].scale:f.scale,_=e.scales[c];return o==-1?_.min:o==1?_.max:_.distr==3?_.dir==1?_.min:_.max:0}function Wt(e,t,l,n,o,s){return yl(e,t,(f,c,_,h,d,g,y,m,x,A,M)=>{let C=f.pxRound,w=h.dir*(h.ori==0?1:-1),P=h.ori==0?Xl:en,k,q;if(w==1)k=l,q=n;else k=n,q=l;let N=C(g(c[k],h,A,m)),K=C(y(_[k],d,M,x)),U=C(g(c[q],h,A,m)),Z=C(y(s==1?d.max:d.min,d,M,x)),I=new Path2D(o);return P(I,U,Z),P(I,N,Z),P(I,N,K),I})}function ei(e,t,l,n,o,s){let f=null;if(e.length>0){f=new Path2D;let c=t==0?ni:vo,_=l;for(let g=0;g<e.length;g++){let y=e[g];if(y[1]>y[0]){let m=y[0]-_;m>0&&c(f,_,n,m,n+s),_=y[1]}}let h=l+o-_,d=10;h>0&&c(f,_,n-d/2,h,n+s+d)}return f}function Dc(e,t,l){let n=e[e.length-1];if(n&&n[0]==t)n[1]=l;else e.push([t,l])}function go(e,t,l,n,o,s,f){let c=[],_=e.length;for(let h=o==1?l:n;h>=l&&h<=n;h+=o)if(t[h]===null){let g=h,y=h;if(o==1)while(++h<=n&&t[h]===null)y=h;else while(--h>=l&&t[h]===null)y=h;let m=s(e[g]),x=y==g?m:s(e[y]),A=g-o;m=f<=0&&A>=0&&A<_?s(e[A]):m;let C=y+o;if(x=f>=0&&C>=0&&C<_?s(e[C]):x,x>=m)c.push([m,x])}return c}function is(e){return e==0?hs:e==1?He:(t)=>hl(t,e)}function Vs(e){let t=e==0?ti:li,l=e==0?(o,s,f,c,_,h)=>{o.arcTo(s,f,c,_,h)}:(o,s,f,c,_,h)=>{o.arcTo(f,s,_,c,h)},n=e==0?(o,s,f,c,_)=>{o.rect(s,f,c,_)}:(o,s,f,c,_)=>{o.rect(f,s,_,c)};return(o,s,f,c,_,h=0,d=0)=>{if(h==0&&d==0)n(o,s,f,c,_);else h=xt(h,c/2,_/2),d=xt(d,c/2,_/2),t(o,s+h,f),l(o,s+c,f,s+c,f+_,h),l(o,s+c,f+_,s,f+_,d),l(o,s,f+_,s,f,d),l(o,s,f,s+c,f,h),o.closePath()}}var ti=(e,t,l)=>{e.moveTo(t,l)},li=(e,t,l)=>{e.moveTo(l,t)},Xl=(e,t,l)=>{e.lineTo(t,l)},en=(e,t,l)=>{e.lineTo(l,t)},ni=Vs(0),vo=Vs(1),zs=(e,t,l,n,o,s)=>{e.arc(t,l,n,o,s)},Ws=(e,t,l,n,o,s)=>{e.arc(l,t,n,o,s)},Is=(e,t,l,n,o,s,f)=>{e.bezierCurveTo(t,l,n,o,s,f)},Us=(e,t,l,n,o,s,f)=>{e.bezierCurveTo(l,t,o,n,f,s)};function Gs(e){return(t,l,n,o,s)=>yl(t,l,(f,c,_,h,d,g,y,m,x,A,M)=>{let{pxRound:C,points:w}=f,P,k;if(h.ori==0)P=ti,k=zs;else P=li,k=Ws;let q=pe(w.width*se,3),N=(w.size-w.width)/2*se,K=pe(N*2,3),U=new Path2D,Z=new Path2D,{left:I,top:E,width:G,height:L}=t.bbox;ni(Z,I-K,E-K,G+K*2,L+K*2);let B=(W)=>{if(_[W]!=null){let te=C(g(c[W],h,A,m)),z=C(y(_[W],d,M,x));P(U,te+N,z),k(U,te,z,N,0,Yn*2)}};if(s)s.forEach(B);else for(let W=n;W<=o;W++)B(W);return{stroke:q>0?U:null,fill:U,clip:Z,flags:Zl|no}})}function js(e){return(t,l,n,o,s,f)=>{if(n!=o){if(s!=n&&f!=n)e(t,l,n);if(s!=o&&f!=o)e(t,l,o);e(t,l,f)}}}var Cc=js(Xl),Lc=js(en);function Bs(e){let t=oe(e?.alignGaps,0);return(l,n,o,s)=>yl(l,n,(f,c,_,h,d,g,y,m,x,A,M)=>{[o,s]=Jn(_,o,s);let C=f.pxRound,w=(L)=>C(g(L,h,A,m)),P=(L)=>C(y(L,d,M,x)),k,q;if(h.ori==0)k=Xl,q=Cc;else k=en,q=Lc;let N=h.dir*(h.ori==0?1:-1),K={stroke:new Path2D,fill:null,clip:null,band:null,gaps:null,flags:Zl},U=K.stroke,Z=!1;if(s-o>=A*4){let L=(R)=>l.posToVal(R,h.key,!0),B=null,W=null,te,z,Ze,we=w(c[N==1?o:s]),ne=w(c[o]),ce=w(c[s]),Q=L(N==1?ne+1:ce-1);for(let R=N==1?o:s;R>=o&&R<=s;R+=N){let De=c[R],Se=(N==1?De<Q:De>Q)?we:w(De),fe=_[R];if(Se==we){if(fe!=null){if(z=fe,B==null)k(U,Se,P(z)),te=B=W=z;else if(z<B)B=z;else if(z>W)W=z}else if(fe===null)Z=!0}else{if(B!=null)q(U,we,P(B),P(W),P(te),P(z));if(fe!=null)z=fe,k(U,Se,P(z)),B=W=te=z;else if(B=W=null,fe===null)Z=!0;we=Se,Q=L(we+N)}}if(B!=null&&B!=W&&Ze!=we)q(U,we,P(B),P(W),P(te),P(z))}else for(let L=N==1?o:s;L>=o&&L<=s;L+=N){let B=_[L];if(B===null)Z=!0;else if(B!=null)k(U,w(c[L]),P(B))}let[E,G]=mo(l,n);if(f.fill!=null||E!=0){let L=K.fill=new Path2D(U),B=f.fillTo(l,n,f.min,f.max,E),W=P(B),te=w(c[o]),z=w(c[s]);if(N==-1)[z,te]=[te,z];k(L,z,W),k(L,te,W)}if(!f.spanGaps){let L=[];Z&&L.push(...go(c,_,o,s,N,w,t)),K.gaps=L=f.gaps(l,n,o,s,L),K.clip=ei(L,h.ori,m,x,A,M)}if(G!=0)K.band=G==2?[Wt(l,n,o,s,U,-1),Wt(l,n,o,s,U,1)]:Wt(l,n,o,s,U,G);return K})}function Hc(e){let t=oe(e.align,1),l=oe(e.ascDesc,!1),n=oe(e.alignGaps,0),o=oe(e.extend,!1);return(s,f,c,_)=>yl(s,f,(h,d,g,y,m,x,A,M,C,w,P)=>{[c,_]=Jn(g,c,_);let k=h.pxRound,{left:q,width:N}=s.bbox,K=(ne)=>k(x(ne,y,w,M)),U=(ne)=>k(A(ne,m,P,C)),Z=y.ori==0?Xl:en,I={stroke:new Path2D,fill:null,clip:null,band:null,gaps:null,flags:Zl},E=I.stroke,G=y.dir*(y.ori==0?1:-1),L=U(g[G==1?c:_]),B=K(d[G==1?c:_]),W=B,te=B;if(o&&t==-1)te=q,Z(E,te,L);Z(E,B,L);for(let ne=G==1?c:_;ne>=c&&ne<=_;ne+=G){let ce=g[ne];if(ce==null)continue;let Q=K(d[ne]),R=U(ce);if(t==1)Z(E,Q,L);else Z(E,W,R);Z(E,Q,R),L=R,W=Q}let z=W;if(o&&t==1)z=q+N,Z(E,z,L);let[Ze,we]=mo(s,f);if(h.fill!=null||Ze!=0){let ne=I.fill=new Path2D(E),ce=h.fillTo(s,f,h.min,h.max,Ze),Q=U(ce);Z(ne,z,Q),Z(ne,te,Q)}if(!h.spanGaps){let ne=[];ne.push(...go(d,g,c,_,G,K,n));let ce=h.width*se/2,Q=l||t==1?ce:-ce,R=l||t==-1?-ce:ce;ne.forEach((De)=>{De[0]+=Q,De[1]+=R}),I.gaps=ne=h.gaps(s,f,c,_,ne),I.clip=ei(ne,y.ori,M,C,w,P)}if(we!=0)I.band=we==2?[Wt(s,f,c,_,E,-1),Wt(s,f,c,_,E,1)]:Wt(s,f,c,_,E,we);return I})}function os(e,t,l,n,o,s,f=_e){if(e.length>1){let c=null;for(let _=0,h=1/0;_<e.length;_++)if(t[_]!==void 0){if(c!=null){let d=Fe(e[_]-e[c]);if(d<h)h=d,f=Fe(l(e[_],n,o,s)-l(e[c],n,o,s))}c=_}}return f}function Fc(e){e=e||vn;let t=oe(e.size,[0.6,_e,1]),l=e.align||0,n=e.gap||0,o=e.radius;o=o==null?[0,0]:typeof o=="number"?[o,0]:o;let s=ee(o),f=1-t[0],c=oe(t[1],_e),_=oe(t[2],1),h=oe(e.disp,vn),d=oe(e.each,(m)=>{}),{fill:g,stroke:y}=h;return(m,x,A,M)=>yl(m,x,(C,w,P,k,q,N,K,U,Z,I,E)=>{let G=C.pxRound,L=l,B=n*se,W=c*se,te=_*se,z,Ze;if(k.ori==0)[z,Ze]=s(m,x);else[Ze,z]=s(m,x);let we=k.dir*(k.ori==0?1:-1),ne=k.ori==0?ni:vo,ce=k.ori==0?d:(F,he,Ce,bl,tl,Et,ll)=>{d(F,he,Ce,tl,bl,ll,Et)},Q=oe(m.bands,co).find((F)=>F.series[0]==x),R=Q!=null?Q.dir:0,De=C.fillTo(m,x,C.min,C.max,R),Be=G(K(De,q,E,Z)),Se,fe,gt,et=I,xe=G(C.width*se),Tt=!1,Ht=null,ut=null,It=null,wl=null;if(g!=null&&(xe==0||y!=null)){if(Tt=!0,Ht=g.values(m,x,A,M),ut=new Map,new Set(Ht).forEach((F)=>{if(F!=null)ut.set(F,new Path2D)}),xe>0)It=y.values(m,x,A,M),wl=new Map,new Set(It).forEach((F)=>{if(F!=null)wl.set(F,new Path2D)})}let{x0:Sl,size:tn}=h;if(Sl!=null&&tn!=null){if(L=1,w=Sl.values(m,x,A,M),Sl.unit==2)w=w.map((Ce)=>m.posToVal(U+Ce*I,k.key,!0));let F=tn.values(m,x,A,M);if(tn.unit==2)fe=F[0]*I;else fe=N(F[0],k,I,U)-N(0,k,I,U);et=os(w,P,N,k,I,U,et),gt=et-fe+B}else et=os(w,P,N,k,I,U,et),gt=et*f+B,fe=et-gt;if(gt<1)gt=0;if(xe>=fe/2)xe=0;if(gt<5)G=hs;let wn=gt>0,Xt=et-gt-(wn?xe:0);fe=G(eo(Xt,te,W)),Se=(L==0?fe/2:L==we?0:fe)-L*we*((L==0?B/2:0)+(wn?xe/2:0));let $e={stroke:null,fill:null,clip:null,band:null,gaps:null,flags:0},kl=Tt?null:new Path2D,Ft=null;if(Q!=null)Ft=m.data[Q.series[1]];else{let{y0:F,y1:he}=h;if(F!=null&&he!=null)P=he.values(m,x,A,M),Ft=F.values(m,x,A,M)}let el=z*fe,J=Ze*fe;for(let F=we==1?A:M;F>=A&&F<=M;F+=we){let he=P[F];if(he==null)continue;if(Ft!=null){let Qe=Ft[F]??0;if(he-Qe==0)continue;Be=K(Qe,q,E,Z)}let Ce=k.distr!=2||h!=null?w[F]:F,bl=N(Ce,k,I,U),tl=K(oe(he,De),q,E,Z),Et=G(bl-Se),ll=G(Je(tl,Be)),tt=G(xt(tl,Be)),ct=ll-tt;if(he!=null){let Qe=he<0?J:el,vt=he<0?el:J;if(Tt){if(xe>0&&It[F]!=null)ne(wl.get(It[F]),Et,tt+st(xe/2),fe,Je(0,ct-xe),Qe,vt);if(Ht[F]!=null)ne(ut.get(Ht[F]),Et,tt+st(xe/2),fe,Je(0,ct-xe),Qe,vt)}else ne(kl,Et,tt+st(xe/2),fe,Je(0,ct-xe),Qe,vt);ce(m,x,F,Et-xe/2,tt,fe+xe,ct)}}if(xe>0)$e.stroke=Tt?wl:kl;else if(!Tt)$e._fill=C.width==0?C._fill:C._stroke??C._fill,$e.width=0;return $e.fill=Tt?ut:kl,$e})}function Nc(e,t){let l=oe(t?.alignGaps,0);return(n,o,s,f)=>yl(n,o,(c,_,h,d,g,y,m,x,A,M,C)=>{[s,f]=Jn(h,s,f);let w=c.pxRound,P=(z)=>w(y(z,d,M,x)),k=(z)=>w(m(z,g,C,A)),q,N,K;if(d.ori==0)q=ti,K=Xl,N=Is;else q=li,K=en,N=Us;let U=d.dir*(d.ori==0?1:-1),Z=P(_[U==1?s:f]),I=Z,E=[],G=[];for(let z=U==1?s:f;z>=s&&z<=f;z+=U)if(h[z]!=null){let we=_[z],ne=P(we);E.push(I=ne),G.push(k(h[z]))}let L={stroke:e(E,G,q,K,N,w),fill:null,clip:null,band:null,gaps:null,flags:Zl},B=L.stroke,[W,te]=mo(n,o);if(c.fill!=null||W!=0){let z=L.fill=new Path2D(B),Ze=c.fillTo(n,o,c.min,c.max,W),we=k(Ze);K(z,I,we),K(z,Z,we)}if(!c.spanGaps){let z=[];z.push(...go(_,h,s,f,U,P,l)),L.gaps=z=c.gaps(n,o,s,f,z),L.clip=ei(z,d.ori,x,A,M,C)}if(te!=0)L.band=te==2?[Wt(n,o,s,f,B,-1),Wt(n,o,s,f,B,1)]:Wt(n,o,s,f,B,te);return L})}function Oc(e){return Nc(Rc,e)}function Rc(e,t,l,n,o,s){let f=e.length;if(f<2)return null;let c=new Path2D;if(l(c,e[0],t[0]),f==2)n(c,e[1],t[1]);else{let _=Array(f),h=Array(f-1),d=Array(f-1),g=Array(f-1);for(let y=0;y<f-1;y++)d[y]=t[y+1]-t[y],g[y]=e[y+1]-e[y],h[y]=d[y]/g[y];_[0]=h[0];for(let y=1;y<f-1;y++)if(h[y]===0||h[y-1]===0||h[y-1]>0!==h[y]>0)_[y]=0;else if(_[y]=3*(g[y-1]+g[y])/((2*g[y]+g[y-1])/h[y-1]+(g[y]+2*g[y-1])/h[y]),!isFinite(_[y]))_[y]=0;_[f-1]=h[f-2];for(let y=0;y<f-1;y++)o(c,e[y]+g[y]/3,t[y]+_[y]*g[y]/3,e[y+1]-g[y]/3,t[y+1]-_[y+1]*g[y]/3,e[y+1],t[y+1])}return c}var io=new Set;function rs(){for(let e of io)e.syncRect(!0)}if(Ql)gl("resize",Yl,rs),gl("scroll",Yl,rs,!0),gl("dppxchange",Yl,()=>{je.pxRatio=se});var Vc=Bs(),zc=Gs();function ss(e,t,l,n){return(n?[e[0],e[1]].concat(e.slice(2)):[e[0]].concat(e.slice(1))).map((s,f)=>oo(s,f,t,l))}function Wc(e,t){return e.map((l,n)=>n==0?{}:Pe({},t,l))}function oo(e,t,l,n){return Pe({},t==0?l:n,e)}function $s(e,t,l){return t==null?Kl:[t,l]}var Ic=$s;function Uc(e,t,l){return t==null?Kl:qn(t,l,fo,!0)}function Ys(e,t,l,n){return t==null?Kl:Zn(t,l,e.scales[n].log,!1)}var Gc=Ys;function qs(e,t,l,n){return t==null?Kl:so(t,l,e.scales[n].log,!1)}var jc=qs;function Bc(e,t,l,n,o){let s=Je(zr(e),zr(t)),f=t-e,c=bt(o/n*f,l);do{let _=l[c],h=n*_/f;if(h>=o&&s+(_<5?Qt.get(_):0)<=17)return[_,h]}while(++c<l.length);return[0,0]}function fs(e){let t,l;return e=e.replace(/(\\d+)px/,(n,o)=>(t=He((l=+o)*se))+"px"),[e,t,l]}function $c(e){if(e.show)[e.font,e.labelFont].forEach((t)=>{let l=pe(t[2]*se,1);t[0]=t[0].replace(/[0-9.]+px/,l+"px"),t[1]=l})}function je(e,t,l){let n={mode:oe(e.mode,1)},o=n.mode;function s(i,r,u,a){let p=r.valToPct(i);return a+u*(r.dir==-1?1-p:p)}function f(i,r,u,a){let p=r.valToPct(i);return a+u*(r.dir==-1?p:1-p)}function c(i,r,u,a){return r.ori==0?s(i,r,u,a):f(i,r,u,a)}n.valToPosH=s,n.valToPosV=f;let _=!1;n.status=0;let h=n.root=dt("uplot");if(e.id!=null)h.id=e.id;if(rt(h,e.class),e.title){let i=dt(iu,h);i.textContent=e.title}let d=kt("canvas"),g=n.ctx=d.getContext("2d"),y=dt(ou,h);gl("click",y,(i)=>{if(i.target===x)(de!=Fl||ke!=Nl)&&Ue.click(n,i)},!0);let m=n.under=dt(ru,y);y.appendChild(d);let x=n.over=dt(su,y);e=Jl(e);let A=+oe(e.pxAlign,1),M=is(A);(e.plugins||[]).forEach((i)=>{if(i.opts)e=i.opts(n,e)||e});let C=e.ms||0.001,w=n.series=o==1?ss(e.series||[],Zr,ls,!1):Wc(e.series||[null],ts),P=n.axes=ss(e.axes||[],Jr,Xr,!0),k=n.scales={},q=n.bands=e.bands||[];q.forEach((i)=>{i.fill=ee(i.fill||null),i.dir=oe(i.dir,-1)});let N=o==2?w[1].facets[0].scale:w[0].scale,K={axes:af,series:rf},U=(e.drawOrder||["axes","series"]).map((i)=>K[i]);function Z(i){let r=i.distr==3?(u)=>zt(u>0?u:i.clamp(n,u,i.min,i.max,i.key)):i.distr==4?(u)=>$i(u,i.asinh):i.distr==100?(u)=>i.fwd(u):(u)=>u;return(u)=>{let a=r(u),{_min:p,_max:v}=i,S=v-p;return(a-p)/S}}function I(i){let r=k[i];if(r==null){let u=(e.scales||vn)[i]||vn;if(u.from!=null){I(u.from);let a=Pe({},k[u.from],u,{key:i});a.valToPct=Z(a),k[i]=a}else{r=k[i]=Pe({},i==N?Os:Ac,u),r.key=i;let a=r.time,p=r.range,v=Zt(p);if(i!=N||o==2&&!a){if(v&&(p[0]==null||p[1]==null))p={min:p[0]==null?Or:{mode:1,hard:p[0],soft:p[0]},max:p[1]==null?Or:{mode:1,hard:p[1],soft:p[1]}},v=!1;if(!v&&Xn(p)){let S=p;p=(b,T,D)=>T==null?Kl:qn(T,D,S)}}r.range=ee(p||(a?Ic:i==N?r.distr==3?Gc:r.distr==4?jc:$s:r.distr==3?Ys:r.distr==4?qs:Uc)),r.auto=ee(v?!1:r.auto),r.clamp=ee(r.clamp||Mc),r._min=r._max=null,r.valToPct=Z(r)}}}if(I("x"),I("y"),o==1)w.forEach((i)=>{I(i.scale)});P.forEach((i)=>{I(i.scale)});for(let i in e.scales)I(i);let E=k[N],G=E.distr,L,B;if(E.ori==0)rt(h,lu),L=s,B=f;else rt(h,nu),L=f,B=s;let W={};for(let i in k){let r=k[i];if(r.min!=null||r.max!=null)W[i]={min:r.min,max:r.max},r.min=r.max=null}let te=e.tzDate||((i)=>new Date(He(i/C))),z=e.fmtDate||ao,Ze=C==1?ec(te):nc(te),we=Yr(te,$r(C==1?Xu:lc,z)),ne=Kr(te,qr(oc,z)),ce=[],Q=n.legend=Pe({},fc,e.legend),R=n.cursor=Pe({},hc,{drag:{y:o==2}},e.cursor),De=Q.show,Be=R.show,Se=Q.markers;Q.idxs=ce,Se.width=ee(Se.width),Se.dash=ee(Se.dash),Se.stroke=ee(Se.stroke),Se.fill=ee(Se.fill);let fe,gt,et,xe=[],Tt=[],Ht,ut=!1,It={};if(Q.live){let i=w[1]?w[1].values:null;ut=i!=null,Ht=ut?i(n,1,0):{_:0};for(let r in Ht)It[r]="--"}if(De)if(fe=kt("table",pu,h),et=kt("tbody",null,fe),Q.mount(n,fe),ut){gt=kt("thead",null,fe,et);let i=kt("tr",null,gt);kt("th",null,i);for(var wl in Ht)kt("th",Pr,i).textContent=wl}else rt(fe,du),Q.live&&rt(fe,hu);let Sl={show:!0},tn={show:!1};function wn(i,r){if(r==0&&(ut||!Q.live||o==2))return Kl;let u=[],a=kt("tr",mu,et,et.childNodes[r]);if(rt(a,i.class),!i.show)rt(a,ml);let p=kt("th",null,a);if(Se.show){let b=dt(gu,p);if(r>0){let T=Se.width(n,r);if(T)b.style.border=T+"px "+Se.dash(n,r)+" "+Se.stroke(n,r);b.style.background=Se.fill(n,r)}}let v=dt(Pr,p);if(i.label instanceof HTMLElement)v.appendChild(i.label);else v.textContent=i.label;if(r>0){if(!Se.show)v.style.color=i.width>0?Se.stroke(n,r):Se.fill(n,r);if($e("click",p,(b)=>{if(R._lock)return;il(b);let T=w.indexOf(i);if((b.ctrlKey||b.metaKey)!=Q.isolate){let D=w.some((H,O)=>O>0&&O!=T&&H.show);w.forEach((H,O)=>{O>0&&At(O,D?O==T?Sl:tn:Sl,!0,Ae.setSeries)})}else At(T,{show:!i.show},!0,Ae.setSeries)},!1),Tl)$e("mouseenter",p,(b)=>{if(R._lock)return;il(b),At(w.indexOf(i),Rl,!0,Ae.setSeries)},!1)}for(var S in Ht){let b=kt("td",vu,a);b.textContent="--",u.push(b)}return[a,u]}let Xt=new Map;function $e(i,r,u,a=!0){let p=Xt.get(r)||{},v=R.bind[i](n,r,u,a);if(v)gl(i,r,p[i]=v),Xt.set(r,p)}function kl(i,r,u){let a=Xt.get(r)||{};for(let p in a)if(i==null||p==i)Xi(p,r,a[p]),delete a[p];if(i==null)Xt.delete(r)}let Ft=0,el=0,J=0,F=0,he=0,Ce=0,bl=he,tl=Ce,Et=J,ll=F,tt=0,ct=0,Qe=0,vt=0;n.bbox={};let ii=!1,Sn=!1,xl=!1,nl=!1,kn=!1,at=!1;function oi(i,r,u){if(u||(i!=n.width||r!=n.height))yo(i,r);Dl(!1),xl=!0,Sn=!0,Cl()}function yo(i,r){n.width=Ft=J=i,n.height=el=F=r,he=Ce=0,Qs(),Xs();let u=n.bbox;tt=u.left=hl(he*se,0.5),ct=u.top=hl(Ce*se,0.5),Qe=u.width=hl(J*se,0.5),vt=u.height=hl(F*se,0.5)}let Ks=3;function Js(){let i=!1,r=0;while(!i){r++;let u=uf(r),a=cf(r);if(i=r==Ks||u&&a,!i)yo(n.width,n.height),Sn=!0}}function Zs({width:i,height:r}){oi(i,r)}n.setSize=Zs;function Qs(){let i=!1,r=!1,u=!1,a=!1;P.forEach((p,v)=>{if(p.show&&p._show){let{side:S,_size:b}=p,T=S%2,D=p.label!=null?p.labelSize:0,H=b+D;if(H>0)if(T)if(J-=H,S==3)he+=H,a=!0;else u=!0;else if(F-=H,S==0)Ce+=H,i=!0;else r=!0}}),ol[0]=i,ol[1]=u,ol[2]=r,ol[3]=a,J-=Ut[1]+Ut[3],he+=Ut[3],F-=Ut[2]+Ut[0],Ce+=Ut[0]}function Xs(){let i=he+J,r=Ce+F,u=he,a=Ce;function p(v,S){switch(v){case 1:return i+=S,i-S;case 2:return r+=S,r-S;case 3:return u-=S,u+S;case 0:return a-=S,a+S}}P.forEach((v,S)=>{if(v.show&&v._show){let b=v.side;if(v._pos=p(b,v._size),v.label!=null)v._lpos=p(b,v.labelSize)}})}if(R.dataIdx==null){let i=R.hover,r=i.skip=new Set(i.skip??[]);r.add(void 0);let u=i.prox=ee(i.prox),a=i.bias??=0;R.dataIdx=(p,v,S,b)=>{if(v==0)return S;let T=S,D=u(p,v,S,b)??_e,H=D>=0&&D<_e,O=E.ori==0?J:F,Y=R.left,re=t[0],ie=t[v];if(r.has(ie[S])){T=null;let X=null,j=null,V;if(a==0||a==-1){V=S;while(X==null&&V-- >0)if(!r.has(ie[V]))X=V}if(a==0||a==1){V=S;while(j==null&&V++<ie.length)if(!r.has(ie[V]))j=V}if(X!=null||j!=null)if(H){let ge=X==null?-1/0:L(re[X],E,O,0),Ee=j==null?1/0:L(re[j],E,O,0),We=Y-ge,ae=Ee-Y;if(We<=ae){if(We<=D)T=X}else if(ae<=D)T=j}else T=j==null?X:X==null?j:S-X<=j-S?X:j}else if(H){if(Fe(Y-L(re[S],E,O,0))>D)T=null}return T}}let il=(i)=>{R.event=i};R.idxs=ce,R._lock=!1;let Ge=R.points;Ge.show=ee(Ge.show),Ge.size=ee(Ge.size),Ge.stroke=ee(Ge.stroke),Ge.width=ee(Ge.width),Ge.fill=ee(Ge.fill);let Mt=n.focus=Pe({},e.focus||{alpha:0.3},R.focus),Tl=Mt.prox>=0,El=Tl&&Ge.one,_t=[],Ml=[],Al=[];function wo(i,r){let u=Ge.show(n,r);if(u instanceof HTMLElement)return rt(u,_u),rt(u,i.class),Lt(u,-10,-10,J,F),x.insertBefore(u,_t[r]),u}function So(i,r){if(o==1||r>0){let u=o==1&&k[i.scale].time,a=i.value;i.value=u?Ur(a)?Kr(te,qr(a,z)):a||ne:a||xc,i.label=i.label||(u?mc:dc)}if(El||r>0){i.width=i.width==null?1:i.width,i.paths=i.paths||Vc||Au,i.fillTo=ee(i.fillTo||Pc),i.pxAlign=+oe(i.pxAlign,A),i.pxRound=is(i.pxAlign),i.stroke=ee(i.stroke||null),i.fill=ee(i.fill||null),i._stroke=i._fill=i._paths=i._focus=null;let u=Tc(Je(1,i.width),1),a=i.points=Pe({},{size:u,width:Je(1,u*0.2),stroke:i.stroke,space:u*2,paths:zc,_stroke:null,_fill:null},i.points);a.show=ee(a.show),a.filter=ee(a.filter),a.fill=ee(a.fill),a.stroke=ee(a.stroke),a.paths=ee(a.paths),a.pxAlign=i.pxAlign}if(De){let u=wn(i,r);xe.splice(r,0,u[0]),Tt.splice(r,0,u[1]),Q.values.push(null)}if(Be){ce.splice(r,0,null);let u=null;if(El){if(r==0)u=wo(i,r)}else if(r>0)u=wo(i,r);_t.splice(r,0,u),Ml.splice(r,0,0),Al.splice(r,0,0)}ze("addSeries",r)}function ef(i,r){r=r==null?w.length:r,i=o==1?oo(i,r,Zr,ls):oo(i,r,{},ts),w.splice(r,0,i),So(w[r],r)}n.addSeries=ef;function tf(i){if(w.splice(i,1),De){Q.values.splice(i,1),Tt.splice(i,1);let r=xe.splice(i,1)[0];kl(null,r.firstChild),r.remove()}if(Be)ce.splice(i,1),_t.splice(i,1)[0].remove(),Ml.splice(i,1),Al.splice(i,1);ze("delSeries",i)}n.delSeries=tf;let ol=[!1,!1,!1,!1];function lf(i,r){if(i._show=i.show,i.show){let u=i.side%2,a=k[i.scale];if(a==null)i.scale=u?w[1].scale:N,a=k[i.scale];let p=a.time;if(i.size=ee(i.size),i.space=ee(i.space),i.rotate=ee(i.rotate),Zt(i.incrs))i.incrs.forEach((S)=>{!Qt.has(S)&&Qt.set(S,gs(S))});i.incrs=ee(i.incrs||(a.distr==2?Ju:p?C==1?Qu:tc:dl)),i.splits=ee(i.splits||(p&&a.distr==1?Ze:a.distr==3?to:a.distr==4?yc:vc)),i.stroke=ee(i.stroke),i.grid.stroke=ee(i.grid.stroke),i.ticks.stroke=ee(i.ticks.stroke),i.border.stroke=ee(i.border.stroke);let v=i.values;if(i.values=Zt(v)&&!Zt(v[0])?ee(v):p?Zt(v)?Yr(te,$r(v,z)):Ur(v)?ic(te,v):v||we:v||gc,i.filter=ee(i.filter||(a.distr>=3&&a.log==10?kc:a.distr==3&&a.log==2?bc:ds)),i.font=fs(i.font),i.labelFont=fs(i.labelFont),i._size=i.size(n,null,r,0),i._space=i._rotate=i._incrs=i._found=i._splits=i._values=null,i._size>0)ol[r]=!0,i._el=dt(fu,y)}}function ln(i,r,u,a){let[p,v,S,b]=u,T=r%2,D=0;if(T==0&&(b||v))D=r==0&&!p||r==2&&!S?He(Jr.size/3):0;if(T==1&&(p||S))D=r==1&&!v||r==3&&!b?He(Xr.size/2):0;return D}let ko=n.padding=(e.padding||[ln,ln,ln,ln]).map((i)=>ee(oe(i,ln))),Ut=n._padding=ko.map((i,r)=>i(n,r,ol,0)),Ie,Ne=null,Oe=null,bn=o==1?w[0].idxs:null,yt=null,nn=!1;function bo(i,r){if(t=i==null?[]:i,n.data=n._data=t,o==2){Ie=0;for(let u=1;u<w.length;u++)Ie+=t[u][0].length}else{if(t.length==0)n.data=n._data=t=[[]];yt=t[0],Ie=yt.length;let u=t;if(G==2){u=t.slice();let a=u[0]=Array(Ie);for(let p=0;p<Ie;p++)a[p]=p}n._data=t=u}if(Dl(!0),ze("setData"),G==2)xl=!0;if(r!==!1){let u=E;if(u.auto(n,nn))ri();else jt(N,u.min,u.max);nl=nl||R.left>=0,at=!0,Cl()}}n.setData=bo;function ri(){nn=!0;let i,r;if(o==1)if(Ie>0){if(Ne=bn[0]=0,Oe=bn[1]=Ie-1,i=t[0][Ne],r=t[0][Oe],G==2)i=Ne,r=Oe;else if(i==r)if(G==3)[i,r]=Zn(i,i,E.log,!1);else if(G==4)[i,r]=so(i,i,E.log,!1);else if(E.time)r=i+He(86400/C);else[i,r]=qn(i,r,fo,!0)}else Ne=bn[0]=i=null,Oe=bn[1]=r=null;jt(N,i,r)}let xn,Pl,si,fi,ui,ci,ai,_i,pi,Xe;function xo(i,r,u,a,p,v){if(i??=Dr,u??=co,a??="butt",p??=Dr,v??="round",i!=xn)g.strokeStyle=xn=i;if(p!=Pl)g.fillStyle=Pl=p;if(r!=si)g.lineWidth=si=r;if(v!=ui)g.lineJoin=ui=v;if(a!=ci)g.lineCap=ci=a;if(u!=fi)g.setLineDash(fi=u)}function To(i,r,u,a){if(r!=Pl)g.fillStyle=Pl=r;if(i!=ai)g.font=ai=i;if(u!=_i)g.textAlign=_i=u;if(a!=pi)g.textBaseline=pi=a}function hi(i,r,u,a,p=0){if(a.length>0&&i.auto(n,nn)&&(r==null||r.min==null)){let v=oe(Ne,0),S=oe(Oe,a.length-1),b=u.min==null?ku(a,v,S,p,i.distr==3):[u.min,u.max];i.min=xt(i.min,u.min=b[0]),i.max=Je(i.max,u.max=b[1])}}let Eo={min:null,max:null};function nf(){for(let a in k){let p=k[a];if(W[a]==null&&(p.min==null||W[N]!=null&&p.auto(n,nn)))W[a]=Eo}for(let a in k){let p=k[a];if(W[a]==null&&p.from!=null&&W[p.from]!=null)W[a]=Eo}if(W[N]!=null)Dl(!0);let i={};for(let a in W){let p=W[a];if(p!=null){let v=i[a]=Jl(k[a],Cu);if(p.min!=null)Pe(v,p);else if(a!=N||o==2)if(Ie==0&&v.from==null){let S=v.range(n,null,null,a);v.min=S[0],v.max=S[1]}else v.min=_e,v.max=-_e}}if(Ie>0){w.forEach((a,p)=>{if(o==1){let v=a.scale,S=W[v];if(S==null)return;let b=i[v];if(p==0){let T=b.range(n,b.min,b.max,v);if(b.min=T[0],b.max=T[1],Ne=bt(b.min,t[0]),Oe=bt(b.max,t[0]),Oe-Ne>1){if(t[0][Ne]<b.min)Ne++;if(t[0][Oe]>b.max)Oe--}a.min=yt[Ne],a.max=yt[Oe]}else if(a.show&&a.auto)hi(b,S,a,t[p],a.sorted);a.idxs[0]=Ne,a.idxs[1]=Oe}else if(p>0){if(a.show&&a.auto){let[v,S]=a.facets,b=v.scale,T=S.scale,[D,H]=t[p],O=i[b],Y=i[T];O!=null&&hi(O,W[b],v,D,v.sorted),Y!=null&&hi(Y,W[T],S,H,S.sorted),a.min=S.min,a.max=S.max}}});for(let a in i){let p=i[a],v=W[a];if(p.from==null&&(v==null||v.min==null)){let S=p.range(n,p.min==_e?null:p.min,p.max==-_e?null:p.max,a);p.min=S[0],p.max=S[1]}}}for(let a in i){let p=i[a];if(p.from!=null){let v=i[p.from];if(v.min==null)p.min=p.max=null;else{let S=p.range(n,v.min,v.max,a);p.min=S[0],p.max=S[1]}}}let r={},u=!1;for(let a in i){let p=i[a],v=k[a];if(v.min!=p.min||v.max!=p.max){v.min=p.min,v.max=p.max;let S=v.distr;v._min=S==3?zt(v.min):S==4?$i(v.min,v.asinh):S==100?v.fwd(v.min):v.min,v._max=S==3?zt(v.max):S==4?$i(v.max,v.asinh):S==100?v.fwd(v.max):v.max,r[a]=u=!0}}if(u){w.forEach((a,p)=>{if(o==2){if(p>0&&r.y)a._paths=null}else if(r[a.scale])a._paths=null});for(let a in r)xl=!0,ze("setScale",a);if(Be&&R.left>=0)nl=at=!0}for(let a in W)W[a]=null}function of(i){let r=eo(Ne-1,0,Ie-1),u=eo(Oe+1,0,Ie-1);while(i[r]==null&&r>0)r--;while(i[u]==null&&u<Ie-1)u++;return[r,u]}function rf(){if(Ie>0){let i=w.some((r)=>r._focus)&&Xe!=Mt.alpha;if(i)g.globalAlpha=Xe=Mt.alpha;if(w.forEach((r,u)=>{if(u>0&&r.show){if(Mo(u,!1),Mo(u,!0),r._paths==null){let a=Xe;if(Xe!=r.alpha)g.globalAlpha=Xe=r.alpha;let p=o==2?[0,t[u][0].length-1]:of(t[u]);if(r._paths=r.paths(n,u,p[0],p[1]),Xe!=a)g.globalAlpha=Xe=a}}}),w.forEach((r,u)=>{if(u>0&&r.show){let a=Xe;if(Xe!=r.alpha)g.globalAlpha=Xe=r.alpha;r._paths!=null&&Ao(u,!1);{let p=r._paths!=null?r._paths.gaps:null,v=r.points.show(n,u,Ne,Oe,p),S=r.points.filter(n,u,v,p);if(v||S)r.points._paths=r.points.paths(n,u,Ne,Oe,S),Ao(u,!0)}if(Xe!=a)g.globalAlpha=Xe=a;ze("drawSeries",u)}}),i)g.globalAlpha=Xe=1}}function Mo(i,r){let u=r?w[i].points:w[i];u._stroke=u.stroke(n,i),u._fill=u.fill(n,i)}function Ao(i,r){let u=r?w[i].points:w[i],{stroke:a,fill:p,clip:v,flags:S,_stroke:b=u._stroke,_fill:T=u._fill,_width:D=u.width}=u._paths;D=pe(D*se,3);let H=null,O=D%2/2;if(r&&T==null)T=D>0?"#fff":b;let Y=u.pxAlign==1&&O>0;if(Y&&g.translate(O,O),!r){let re=tt-D/2,ie=ct-D/2,X=Qe+D,j=vt+D;H=new Path2D,H.rect(re,ie,X,j)}if(r)di(b,D,u.dash,u.cap,T,a,p,S,v);else sf(i,b,D,u.dash,u.cap,T,a,p,S,H,v);Y&&g.translate(-O,-O)}function sf(i,r,u,a,p,v,S,b,T,D,H){let O=!1;if(T!=0&&q.forEach((Y,re)=>{if(Y.series[0]==i){let ie=w[Y.series[1]],X=t[Y.series[1]],j=(ie._paths||vn).band;if(Zt(j))j=Y.dir==1?j[0]:j[1];let V,ge=null;if(ie.show&&j&&xu(X,Ne,Oe))ge=Y.fill(n,re)||v,V=ie._paths.clip;else j=null;di(r,u,a,p,ge,S,b,T,D,H,V,j),O=!0}}),!O)di(r,u,a,p,v,S,b,T,D,H)}let Po=Zl|no;function di(i,r,u,a,p,v,S,b,T,D,H,O){if(xo(i,r,u,a,p),T||D||O)g.save(),T&&g.clip(T),D&&g.clip(D);if(O){if((b&Po)==Po)g.clip(O),H&&g.clip(H),En(p,S),Tn(i,v,r);else if(b&no)En(p,S),g.clip(O),Tn(i,v,r);else if(b&Zl)g.save(),g.clip(O),H&&g.clip(H),En(p,S),g.restore(),Tn(i,v,r)}else En(p,S),Tn(i,v,r);if(T||D||O)g.restore()}function Tn(i,r,u){if(u>0)if(r instanceof Map)r.forEach((a,p)=>{g.strokeStyle=xn=p,g.stroke(a)});else r!=null&&i&&g.stroke(r)}function En(i,r){if(r instanceof Map)r.forEach((u,a)=>{g.fillStyle=Pl=a,g.fill(u)});else r!=null&&i&&g.fill(r)}function ff(i,r,u,a){let p=P[i],v;if(a<=0)v=[0,0];else{let S=p._space=p.space(n,i,r,u,a),b=p._incrs=p.incrs(n,i,r,u,a,S);v=Bc(r,u,b,a,S)}return p._found=v}function mi(i,r,u,a,p,v,S,b,T,D){let H=S%2/2;A==1&&g.translate(H,H),xo(b,S,T,D,b),g.beginPath();let O,Y,re,ie,X=p+(a==0||a==3?-v:v);if(u==0)Y=p,ie=X;else O=p,re=X;for(let j=0;j<i.length;j++)if(r[j]!=null){if(u==0)O=re=i[j];else Y=ie=i[j];g.moveTo(O,Y),g.lineTo(re,ie)}g.stroke(),A==1&&g.translate(-H,-H)}function uf(i){let r=!0;return P.forEach((u,a)=>{if(!u.show)return;let p=k[u.scale];if(p.min==null){if(u._show)r=!1,u._show=!1,Dl(!1);return}else if(!u._show)r=!1,u._show=!0,Dl(!1);let v=u.side,S=v%2,{min:b,max:T}=p,[D,H]=ff(a,b,T,S==0?J:F);if(H==0)return;let O=p.distr==2,Y=u._splits=u.splits(n,a,b,T,D,H,O),re=p.distr==2?Y.map((V)=>yt[V]):Y,ie=p.distr==2?yt[Y[1]]-yt[Y[0]]:D,X=u._values=u.values(n,u.filter(n,re,a,H,ie),a,H,ie);u._rotate=v==2?u.rotate(n,X,a,H):0;let j=u._size;if(u._size=mt(u.size(n,X,a,i)),j!=null&&u._size!=j)r=!1}),r}function cf(i){let r=!0;return ko.forEach((u,a)=>{let p=u(n,a,ol,i);if(p!=Ut[a])r=!1;Ut[a]=p}),r}function af(){for(let i=0;i<P.length;i++){let r=P[i];if(!r.show||!r._show)continue;let u=r.side,a=u%2,p,v,S=r.stroke(n,i),b=u==0||u==3?-1:1,[T,D]=r._found;if(r.label!=null){let qe=r.labelGap*b,it=He((r._lpos+qe)*se);if(To(r.labelFont[0],S,"center",u==2?"top":"bottom"),g.save(),a==1)p=v=0,g.translate(it,He(ct+vt/2)),g.rotate((u==3?-Yn:Yn)/2);else p=He(tt+Qe/2),v=it;let fl=ps(r.label)?r.label(n,i,T,D):r.label;g.fillText(fl,p,v),g.restore()}if(D==0)continue;let H=k[r.scale],O=a==0?Qe:vt,Y=a==0?tt:ct,re=r._splits,ie=H.distr==2?re.map((qe)=>yt[qe]):re,X=H.distr==2?yt[re[1]]-yt[re[0]]:T,{ticks:j,border:V}=r,ge=j.show?j.size:0,Ee=He(ge*se),We=He((r.alignTo==2?r._size-ge-r.gap:r.gap)*se),ae=r._rotate*-Yn/180,Me=M(r._pos*se),lt=(Ee+We)*b,Ye=Me+lt;v=a==0?Ye:0,p=a==1?Ye:0;let pt=r.font[0],wt=r.align==1?"left":r.align==2?"right":ae>0?"left":ae<0?"right":a==0?"center":u==3?"right":"left",Dt=ae||a==1?"middle":u==2?"top":"bottom";To(pt,S,wt,Dt);let nt=r.font[1]*r.lineGap,ht=re.map((qe)=>M(c(qe,H,O,Y))),St=r._values;for(let qe=0;qe<St.length;qe++){let it=St[qe];if(it!=null){if(a==0)p=ht[qe];else v=ht[qe];it=""+it;let fl=it.indexOf(\`
+\`)==-1?[it]:it.split(/\\n/gm);for(let Ke=0;Ke<fl.length;Ke++){let qo=fl[Ke];if(ae)g.save(),g.translate(p,v+Ke*nt),g.rotate(ae),g.fillText(qo,0,0),g.restore();else g.fillText(qo,p,v+Ke*nt)}}}if(j.show)mi(ht,j.filter(n,ie,i,D,X),a,u,Me,Ee,pe(j.width*se,3),j.stroke(n,i),j.dash,j.cap);let Ct=r.grid;if(Ct.show)mi(ht,Ct.filter(n,ie,i,D,X),a,a==0?2:1,a==0?ct:tt,a==0?vt:Qe,pe(Ct.width*se,3),Ct.stroke(n,i),Ct.dash,Ct.cap);if(V.show)mi([Me],[1],a==0?1:0,a==0?1:2,a==1?ct:tt,a==1?vt:Qe,pe(V.width*se,3),V.stroke(n,i),V.dash,V.cap)}ze("drawAxes")}function Dl(i){w.forEach((r,u)=>{if(u>0){if(r._paths=null,i)if(o==1)r.min=null,r.max=null;else r.facets.forEach((a)=>{a.min=null,a.max=null})}})}let Mn=!1,gi=!1,on=[];function _f(){gi=!1;for(let i=0;i<on.length;i++)ze(...on[i]);on.length=0}function Cl(){if(!Mn)Vu(Do),Mn=!0}function pf(i,r=!1){if(Mn=!0,gi=r,i(n),Do(),r&&on.length>0)queueMicrotask(_f)}n.batch=pf;function Do(){if(ii)nf(),ii=!1;if(xl)Js(),xl=!1;if(Sn){if(ye(m,"left",he),ye(m,"top",Ce),ye(m,"width",J),ye(m,"height",F),ye(x,"left",he),ye(x,"top",Ce),ye(x,"width",J),ye(x,"height",F),ye(y,"width",Ft),ye(y,"height",el),d.width=He(Ft*se),d.height=He(el*se),P.forEach(({_el:i,_show:r,_size:u,_pos:a,side:p})=>{if(i!=null)if(r){let v=p===3||p===0?u:0,S=p%2==1;ye(i,S?"left":"top",a-v),ye(i,S?"width":"height",u),ye(i,S?"top":"left",S?Ce:he),ye(i,S?"height":"width",S?F:J),Qi(i,ml)}else rt(i,ml)}),xn=Pl=si=ui=ci=ai=_i=pi=fi=null,Xe=1,fn(!0),he!=bl||Ce!=tl||J!=Et||F!=ll){Dl(!1);let i=J/Et,r=F/ll;if(Be&&!nl&&R.left>=0){R.left*=i,R.top*=r,Ll&&Lt(Ll,He(R.left),0,J,F),Hl&&Lt(Hl,0,He(R.top),J,F);for(let u=0;u<_t.length;u++){let a=_t[u];if(a!=null)Ml[u]*=i,Al[u]*=r,Lt(a,mt(Ml[u]),mt(Al[u]),J,F)}}if(me.show&&!kn&&me.left>=0&&me.width>0){me.left*=i,me.width*=i,me.top*=r,me.height*=r;for(let u in bi)ye(Ol,u,me[u])}bl=he,tl=Ce,Et=J,ll=F}ze("setSize"),Sn=!1}if(Ft>0&&el>0)g.clearRect(0,0,d.width,d.height),ze("drawClear"),U.forEach((i)=>i()),ze("draw");if(me.show&&kn)An(me),kn=!1;if(Be&&nl)sl(null,!0,!1),nl=!1;if(Q.show&&Q.live&&at)Si(),at=!1;if(!_)_=!0,n.status=1,ze("ready");nn=!1,Mn=!1}n.redraw=(i,r)=>{if(xl=r||!1,i!==!1)jt(N,E.min,E.max);else Cl()};function vi(i,r){let u=k[i];if(u.from==null){if(Ie==0){let a=u.range(n,r.min,r.max,i);r.min=a[0],r.max=a[1]}if(r.min>r.max){let a=r.min;r.min=r.max,r.max=a}if(Ie>1&&r.min!=null&&r.max!=null&&r.max-r.min<0.0000000000000001)return;if(i==N){if(u.distr==2&&Ie>0){if(r.min=bt(r.min,t[0]),r.max=bt(r.max,t[0]),r.min==r.max)r.max++}}W[i]=r,ii=!0,Cl()}}n.setScale=vi;let yi,wi,Ll,Hl,Co,Lo,Fl,Nl,Ho,Fo,de,ke,Gt=!1,Ue=R.drag,{x:Re,y:Ve}=Ue;if(Be){if(R.x)yi=dt(cu,x);if(R.y)wi=dt(au,x);if(E.ori==0)Ll=yi,Hl=wi;else Ll=wi,Hl=yi;de=R.left,ke=R.top}let me=n.select=Pe({show:!0,over:!0,left:0,width:0,top:0,height:0},e.select),Ol=me.show?dt(uu,me.over?x:m):null;function An(i,r){if(me.show){for(let u in i)if(me[u]=i[u],u in bi)ye(Ol,u,i[u]);r!==!1&&ze("setSelect")}}n.setSelect=An;function hf(i){if(w[i].show)De&&Qi(xe[i],ml);else if(De&&rt(xe[i],ml),Be){let u=El?_t[0]:_t[i];u!=null&&Lt(u,-10,-10,J,F)}}function jt(i,r,u){vi(i,{min:r,max:u})}function At(i,r,u,a){if(r.focus!=null)yf(i);if(r.show!=null)w.forEach((p,v)=>{if(v>0&&(i==v||i==null)){if(p.show=r.show,hf(v),o==2)jt(p.facets[0].scale,null,null),jt(p.facets[1].scale,null,null);else jt(p.scale,null,null);Cl()}});u!==!1&&ze("setSeries",i,r),a&&un("setSeries",n,i,r)}n.setSeries=At;function df(i,r){Pe(q[i],r)}function mf(i,r){i.fill=ee(i.fill||null),i.dir=oe(i.dir,-1),r=r==null?q.length:r,q.splice(r,0,i)}function gf(i){if(i==null)q.length=0;else q.splice(i,1)}n.addBand=mf,n.setBand=df,n.delBand=gf;function vf(i,r){if(w[i].alpha=r,Be&&_t[i]!=null)_t[i].style.opacity=r;if(De&&xe[i])xe[i].style.opacity=r}let Nt,Bt,rl,Rl={focus:!0};function yf(i){if(i!=rl){let r=i==null,u=Mt.alpha!=1;w.forEach((a,p)=>{if(o==1||p>0){let v=r||p==0||p==i;a._focus=r?null:v,u&&vf(p,v?1:Mt.alpha)}}),rl=i,u&&Cl()}}if(De&&Tl)$e("mouseleave",fe,(i)=>{if(R._lock)return;if(il(i),rl!=null)At(null,Rl,!0,Ae.setSeries)});function Pt(i,r,u){let a=k[r];if(u)i=i/se-(a.ori==1?Ce:he);let p=J;if(a.ori==1)p=F,i=p-i;if(a.dir==-1)i=p-i;let{_min:v,_max:S}=a,b=i/p,T=v+(S-v)*b,D=a.distr;return D==3?ql(10,T):D==4?Eu(T,a.asinh):D==100?a.bwd(T):T}function wf(i,r){let u=Pt(i,N,r);return bt(u,t[0],Ne,Oe)}n.valToIdx=(i)=>bt(i,t[0]),n.posToIdx=wf,n.posToVal=Pt,n.valToPos=(i,r,u)=>k[r].ori==0?s(i,k[r],u?Qe:J,u?tt:0):f(i,k[r],u?vt:F,u?ct:0),n.setCursor=(i,r,u)=>{de=i.left,ke=i.top,sl(null,r,u)};function No(i,r){ye(Ol,"left",me.left=i),ye(Ol,"width",me.width=r)}function Oo(i,r){ye(Ol,"top",me.top=i),ye(Ol,"height",me.height=r)}let rn=E.ori==0?No:Oo,sn=E.ori==1?No:Oo;function Sf(){if(De&&Q.live)for(let i=o==2?1:0;i<w.length;i++){if(i==0&&ut)continue;let r=Q.values[i],u=0;for(let a in r)Tt[i][u++].firstChild.nodeValue=r[a]}}function Si(i,r){if(i!=null){if(i.idxs)i.idxs.forEach((u,a)=>{ce[a]=u});else if(!Du(i.idx))ce.fill(i.idx);Q.idx=ce[0]}if(De&&Q.live){for(let u=0;u<w.length;u++)if(u>0||o==1&&!ut)kf(u,ce[u]);Sf()}at=!1,r!==!1&&ze("setLegend")}n.setLegend=Si;function kf(i,r){let u=w[i],a=i==0&&G==2?yt:t[i],p;if(ut)p=u.values(n,i,r)??It;else p=u.value(n,r==null?null:a[r],i,r),p=p==null?It:{_:p};Q.values[i]=p}function sl(i,r,u){if(Ho=de,Fo=ke,[de,ke]=R.move(n,de,ke),R.left=de,R.top=ke,Be)Ll&&Lt(Ll,He(de),0,J,F),Hl&&Lt(Hl,0,He(ke),J,F);let a,p=Ne>Oe;Nt=_e,Bt=null;let v=E.ori==0?J:F,S=E.ori==1?J:F;if(de<0||Ie==0||p){a=R.idx=null;for(let b=0;b<w.length;b++){let T=_t[b];T!=null&&Lt(T,-10,-10,J,F)}if(Tl)At(null,Rl,!0,i==null&&Ae.setSeries);if(Q.live)ce.fill(a),at=!0}else{let b,T,D;if(o==1)b=E.ori==0?de:ke,T=Pt(b,N),a=R.idx=bt(T,t[0],Ne,Oe),D=L(t[0][a],E,v,0);let H=-10,O=-10,Y=0,re=0,ie=!0,X="",j="";for(let V=o==2?1:0;V<w.length;V++){let ge=w[V],Ee=ce[V],We=Ee==null?null:o==1?t[V][Ee]:t[V][1][Ee],ae=R.dataIdx(n,V,a,T),Me=ae==null?null:o==1?t[V][ae]:t[V][1][ae];if(at=at||Me!=We||ae!=Ee,ce[V]=ae,V>0&&ge.show){let lt=ae==null?-10:ae==a?D:L(o==1?t[0][ae]:t[V][0][ae],E,v,0),Ye=Me==null?-10:B(Me,o==1?k[ge.scale]:k[ge.facets[1].scale],S,0);if(Tl&&Me!=null){let pt=E.ori==1?de:ke,wt=Fe(Mt.dist(n,V,ae,Ye,pt));if(wt<Nt){let Dt=Mt.bias;if(Dt!=0){let nt=Pt(pt,ge.scale),ht=Me>=0?1:-1,St=nt>=0?1:-1;if(St==ht&&(St==1?Dt==1?Me>=nt:Me<=nt:Dt==1?Me<=nt:Me>=nt))Nt=wt,Bt=V}else Nt=wt,Bt=V}}if(at||El){let pt,wt;if(E.ori==0)pt=lt,wt=Ye;else pt=Ye,wt=lt;let Dt,nt,ht,St,Ct,qe,it=!0,fl=Ge.bbox;if(fl!=null){it=!1;let Ke=fl(n,V);ht=Ke.left,St=Ke.top,Dt=Ke.width,nt=Ke.height}else ht=pt,St=wt,Dt=nt=Ge.size(n,V);if(qe=Ge.fill(n,V),Ct=Ge.stroke(n,V),El){if(V==Bt&&Nt<=Mt.prox)H=ht,O=St,Y=Dt,re=nt,ie=it,X=qe,j=Ct}else{let Ke=_t[V];if(Ke!=null)Ml[V]=ht,Al[V]=St,Nr(Ke,Dt,nt,it),Hr(Ke,qe,Ct),Lt(Ke,mt(ht),mt(St),J,F)}}}}if(El){let V=Mt.prox,ge=rl==null?Nt<=V:Nt>V||Bt!=rl;if(at||ge){let Ee=_t[0];if(Ee!=null)Ml[0]=H,Al[0]=O,Nr(Ee,Y,re,ie),Hr(Ee,X,j),Lt(Ee,mt(H),mt(O),J,F)}}}if(me.show&&Gt)if(i!=null){let[b,T]=Ae.scales,[D,H]=Ae.match,[O,Y]=i.cursor.sync.scales,re=i.cursor.drag;if(Re=re._x,Ve=re._y,Re||Ve){let{left:ie,top:X,width:j,height:V}=i.select,ge=i.scales[O].ori,Ee=i.posToVal,We,ae,Me,lt,Ye,pt=b!=null&&D(b,O),wt=T!=null&&H(T,Y);if(pt&&Re){if(ge==0)We=ie,ae=j;else We=X,ae=V;Me=k[b],lt=L(Ee(We,O),Me,v,0),Ye=L(Ee(We+ae,O),Me,v,0),rn(xt(lt,Ye),Fe(Ye-lt))}else rn(0,v);if(wt&&Ve){if(ge==1)We=ie,ae=j;else We=X,ae=V;Me=k[T],lt=B(Ee(We,Y),Me,S,0),Ye=B(Ee(We+ae,Y),Me,S,0),sn(xt(lt,Ye),Fe(Ye-lt))}else sn(0,S)}else xi()}else{let b=Fe(Ho-Co),T=Fe(Fo-Lo);if(E.ori==1){let Y=b;b=T,T=Y}Re=Ue.x&&b>=Ue.dist,Ve=Ue.y&&T>=Ue.dist;let D=Ue.uni;if(D!=null){if(Re&&Ve){if(Re=b>=D,Ve=T>=D,!Re&&!Ve)if(T>b)Ve=!0;else Re=!0}}else if(Ue.x&&Ue.y&&(Re||Ve))Re=Ve=!0;let H,O;if(Re){if(E.ori==0)H=Fl,O=de;else H=Nl,O=ke;if(rn(xt(H,O),Fe(O-H)),!Ve)sn(0,S)}if(Ve){if(E.ori==1)H=Fl,O=de;else H=Nl,O=ke;if(sn(xt(H,O),Fe(O-H)),!Re)rn(0,v)}if(!Re&&!Ve)rn(0,0),sn(0,0)}if(Ue._x=Re,Ue._y=Ve,i==null){if(u){if(Yo!=null){let[b,T]=Ae.scales;Ae.values[0]=b!=null?Pt(E.ori==0?de:ke,b):null,Ae.values[1]=T!=null?Pt(E.ori==1?de:ke,T):null}un("mousemove",n,de,ke,J,F,a)}if(Tl){let b=u&&Ae.setSeries,T=Mt.prox;if(rl==null){if(Nt<=T)At(Bt,Rl,!0,b)}else if(Nt>T)At(null,Rl,!0,b);else if(Bt!=rl)At(Bt,Rl,!0,b)}}if(at)Q.idx=a,Si();r!==!1&&ze("setCursor")}let $t=null;Object.defineProperty(n,"rect",{get(){if($t==null)fn(!1);return $t}});function fn(i=!1){if(i)$t=null;else $t=x.getBoundingClientRect(),ze("syncRect",$t)}function Ro(i,r,u,a,p,v,S){if(R._lock)return;if(Gt&&i!=null&&i.movementX==0&&i.movementY==0)return;if(ki(i,r,u,a,p,v,S,!1,i!=null),i!=null)sl(null,!0,!0);else sl(r,!0,!1)}function ki(i,r,u,a,p,v,S,b,T){if($t==null)fn(!1);if(il(i),i!=null)u=i.clientX-$t.left,a=i.clientY-$t.top;else{if(u<0||a<0){de=-10,ke=-10;return}let[D,H]=Ae.scales,O=r.cursor.sync,[Y,re]=O.values,[ie,X]=O.scales,[j,V]=Ae.match,ge=r.axes[0].side%2==1,Ee=E.ori==0?J:F,We=E.ori==1?J:F,ae=ge?v:p,Me=ge?p:v,lt=ge?a:u,Ye=ge?u:a;if(ie!=null)u=j(D,ie)?c(Y,k[D],Ee,0):-10;else u=Ee*(lt/ae);if(X!=null)a=V(H,X)?c(re,k[H],We,0):-10;else a=We*(Ye/Me);if(E.ori==1){let pt=u;u=a,a=pt}}if(T&&(r==null||r.cursor.event.type=="mousemove")){if(u<=1||u>=J-1)u=hl(u,J);if(a<=1||a>=F-1)a=hl(a,F)}if(b)Co=u,Lo=a,[Fl,Nl]=R.move(n,u,a);else de=u,ke=a}let bi={width:0,height:0,left:0,top:0};function xi(){An(bi,!1)}let Vo,zo,Wo,Io;function Uo(i,r,u,a,p,v,S){if(Gt=!0,Re=Ve=Ue._x=Ue._y=!1,ki(i,r,u,a,p,v,S,!0,!1),i!=null)$e("mouseup",Ji,Go,!1),un("mousedown",n,Fl,Nl,J,F,null);let{left:b,top:T,width:D,height:H}=me;Vo=b,zo=T,Wo=D,Io=H}function Go(i,r,u,a,p,v,S){Gt=Ue._x=Ue._y=!1,ki(i,r,u,a,p,v,S,!1,!0);let{left:b,top:T,width:D,height:H}=me,O=D>0||H>0,Y=Vo!=b||zo!=T||Wo!=D||Io!=H;if(O&&Y&&An(me),Ue.setScale&&O&&Y){let re=b,ie=D,X=T,j=H;if(E.ori==1)re=T,ie=H,X=b,j=D;if(Re)jt(N,Pt(re,N),Pt(re+ie,N));if(Ve)for(let V in k){let ge=k[V];if(V!=N&&ge.from==null&&ge.min!=_e)jt(V,Pt(X+j,V),Pt(X,V))}xi()}else if(R.lock)R._lock=!R._lock,sl(r,!0,i!=null);if(i!=null)kl("mouseup",Ji),un("mouseup",n,de,ke,J,F,null)}function bf(i,r,u,a,p,v,S){if(R._lock)return;il(i);let b=Gt;if(Gt){let T=!0,D=!0,H=10,O,Y;if(E.ori==0)O=Re,Y=Ve;else O=Ve,Y=Re;if(O&&Y)T=de<=H||de>=J-H,D=ke<=H||ke>=F-H;if(O&&T)de=de<Fl?0:J;if(Y&&D)ke=ke<Nl?0:F;sl(null,!0,!0),Gt=!1}if(de=-10,ke=-10,ce.fill(null),sl(null,!0,!0),b)Gt=b}function jo(i,r,u,a,p,v,S){if(R._lock)return;if(il(i),ri(),xi(),i!=null)un("dblclick",n,de,ke,J,F,null)}function Bo(){P.forEach($c),oi(n.width,n.height,!0)}gl("dppxchange",Yl,Bo);let Vl={};if(Vl.mousedown=Uo,Vl.mousemove=Ro,Vl.mouseup=Go,Vl.dblclick=jo,Vl.setSeries=(i,r,u,a)=>{let p=Ae.match[2];u=p(n,r,u),u!=-1&&At(u,a,!0,!1)},Be)$e("mousedown",x,Uo),$e("mousemove",x,Ro),$e("mouseenter",x,(i)=>{il(i),fn(!1)}),$e("mouseleave",x,bf),$e("dblclick",x,jo),io.add(n),n.syncRect=fn;let Pn=n.hooks=e.hooks||{};function ze(i,r,u){if(gi)on.push([i,r,u]);else if(i in Pn)Pn[i].forEach((a)=>{a.call(null,n,r,u)})}(e.plugins||[]).forEach((i)=>{for(let r in i.hooks)Pn[r]=(Pn[r]||[]).concat(i.hooks[r])});let $o=(i,r,u)=>u,Ae=Pe({key:null,setSeries:!1,filters:{pub:Wr,sub:Wr},scales:[N,w[1]?w[1].scale:null],match:[Ir,Ir,$o],values:[null,null]},R.sync);if(Ae.match.length==2)Ae.match.push($o);R.sync=Ae;let Yo=Ae.key,Ti=Rs(Yo);function un(i,r,u,a,p,v,S){if(Ae.filters.pub(i,r,u,a,p,v,S))Ti.pub(i,r,u,a,p,v,S)}Ti.sub(n);function xf(i,r,u,a,p,v,S){if(Ae.filters.sub(i,r,u,a,p,v,S))Vl[i](null,r,u,a,p,v,S)}n.pub=xf;function Tf(){Ti.unsub(n),io.delete(n),Xt.clear(),Xi("dppxchange",Yl,Bo),h.remove(),fe?.remove(),ze("destroy")}n.destroy=Tf;function Ei(){if(ze("init",e,t),bo(t||e.data,!1),W[N])vi(N,W[N]);else ri();kn=me.show&&(me.width>0||me.height>0),nl=at=!0,oi(e.width,e.height)}if(w.forEach(So),P.forEach(lf),l)if(l instanceof HTMLElement)l.appendChild(h),Ei();else l(n,Ei);else Ei();return n}je.assign=Pe;je.fmtNum=uo;je.rangeNum=qn;je.rangeLog=Zn;je.rangeAsinh=so;je.orient=yl;je.pxRatio=se;je.join=Ru;je.fmtDate=ao,je.tzDate=qu;je.sync=Rs;{je.addGap=Dc,je.clipGaps=ei;let e=je.paths={points:Gs};e.linear=Bs,e.stepped=Hc,e.bars=Fc,e.spline=Oc}export{zl as Component,Ot as Fragment,Le as Signal,ji as action,Il as batch,Yc as cloneElement,pn as computed,Jc as createContext,er as createElement,Bf as createModel,Zc as createPortal,qc as createRef,je as default,Jt as effect,er as h,Kc as hydrate,Di as isValidElement,Ar as jsx,Ar as jsxs,le as options,Ff as render,Un as signal,Pf as toChildArray,Ul as untracked,ta as useCallback,aa as useComputed,la as useContext,na as useDebugValue,zi as useEffect,ia as useErrorBoundary,oa as useId,ea as useImperativeHandle,Vf as useLayoutEffect,_l as useMemo,pa as useModel,Rf as useReducer,Wi as useRef,qf as useSignal,_a as useSignalEffect,Of as useState};
+`,
+  "app.js": `import {
+  Fragment,
+  batch,
+  computed,
+  default as uPlot,
+  jsx,
+  jsxs,
+  render,
+  signal,
+  signal as signal2,
+  signal as signal3,
+  signal as signal4,
+  useEffect,
+  useId,
+  useMemo,
+  useRef,
+  useSignal,
+  useSignalEffect,
+} from "./libraries.js";
+
+function PageHead({ title, lead, crumb, children }) {
+  const heading = useRef(null);
+  useEffect(() => {
+    document.title = \`\${title} · Sluice\`;
+    const active = document.activeElement;
+    if (active === null || active === document.body || active.closest("nav") !== null)
+      return;
+    heading.current?.focus({ preventScroll: true });
+  }, [title]);
+  return /* @__PURE__ */ jsxs("div", {
+    class: "page-head",
+    children: [
+      /* @__PURE__ */ jsxs("div", {
+        children: [
+          crumb && /* @__PURE__ */ jsx("a", {
+            class: "crumb",
+            href: crumb.href,
+            children: crumb.label
+          }),
+          /* @__PURE__ */ jsx("h1", {
+            ref: heading,
+            tabIndex: -1,
+            children: title
+          }),
+          lead && /* @__PURE__ */ jsx("p", {
+            children: lead
+          })
+        ]
+      }),
+      children && /* @__PURE__ */ jsx("div", {
+        class: "actions",
+        children
+      })
+    ]
+  });
+}
+function Panel({ title, aside, flush, children }) {
+  return /* @__PURE__ */ jsxs("section", {
+    class: "panel",
+    children: [
+      title && /* @__PURE__ */ jsxs("header", {
+        children: [
+          /* @__PURE__ */ jsx("h2", {
+            children: title
+          }),
+          aside && /* @__PURE__ */ jsx("div", {
+            class: "quiet small",
+            children: aside
+          })
+        ]
+      }),
+      /* @__PURE__ */ jsx("div", {
+        class: flush ? "flush" : "body",
+        children
+      })
+    ]
+  });
+}
+function Chip({ tone = "plain", children }) {
+  return /* @__PURE__ */ jsx("span", {
+    class: \`chip \${tone}\`,
+    children
+  });
+}
+function Note({ tone = "plain", children }) {
+  return /* @__PURE__ */ jsx("div", {
+    class: \`note \${tone}\`,
+    role: tone === "bad" ? "alert" : undefined,
+    children
+  });
+}
+function Empty({ title, children }) {
+  return /* @__PURE__ */ jsxs("div", {
+    class: "empty",
+    children: [
+      /* @__PURE__ */ jsx("h2", {
+        children: title
+      }),
+      children
+    ]
+  });
+}
+function Figures({ items }) {
+  return /* @__PURE__ */ jsx("dl", {
+    class: "figures",
+    children: items.map(({ label, value, unit, tone }) => /* @__PURE__ */ jsxs("div", {
+      children: [
+        /* @__PURE__ */ jsx("dt", {
+          children: label
+        }),
+        /* @__PURE__ */ jsxs("dd", {
+          class: tone,
+          children: [
+            value,
+            unit && /* @__PURE__ */ jsxs("small", {
+              children: [
+                " ",
+                unit
+              ]
+            })
+          ]
+        })
+      ]
+    }, label))
+  });
+}
+function Bar({ share, label, warn }) {
+  const percent = Math.max(0, Math.min(1, share)) * 100;
+  return /* @__PURE__ */ jsx("div", {
+    class: \`bar \${warn ? "warn" : ""}\`,
+    role: "img",
+    "aria-label": label,
+    children: /* @__PURE__ */ jsx("span", {
+      style: { width: \`\${percent}%\` }
+    })
+  });
+}
+function Tabs({ label, items }) {
+  return /* @__PURE__ */ jsx("nav", {
+    class: "tabs",
+    "aria-label": label,
+    children: items.map((item) => /* @__PURE__ */ jsx("a", {
+      href: item.href,
+      "aria-current": item.on ? "page" : undefined,
+      children: item.label
+    }, item.href))
+  });
+}
+
+var drawings = {
+  overview: "M3 12h4l3-7 4 14 3-7h4",
+  brokers: "M4 4h16v6H4zM4 14h16v6H4zM8 7h.01M8 17h.01",
+  topics: "M4 6h16M4 12h16M4 18h10",
+  groups: "M9 11a3.5 3.5 0 1 0 0-7 3.5 3.5 0 0 0 0 7zM2.5 20c.6-4 3-6 6.5-6s5.900 2 6.500 6M16 4.500a3.500 3.500 0 0 1 0 6.300M18.500 14.800c1.700.9 2.700 2.600 3 5.200",
+  flow: "M3 6c7 0 7 6 18 6M3 18c7 0 7-6 18-6M3 12h18",
+  quorum: "M12 3l7.800 4.500v9L12 21l-7.800-4.500v-9zM12 12v9M12 12l7.800-4.500M12 12L4.200 7.500",
+  manual: "M5 4h11a3 3 0 0 1 3 3v13H8a3 3 0 0 1-3-3zM5 17a3 3 0 0 1 3-3h11M9 8h6",
+  laboratory: "M9 3h6M10 3v6l-5.500 9.500A1.700 1.700 0 0 0 6 21h12a1.700 1.700 0 0 0 1.500-2.500L14 9V3M7.500 15h9",
+  sun: "M12 8a4 4 0 1 0 0 8 4 4 0 0 0 0-8zM12 2v2.500M12 19.500V22M2 12h2.500M19.500 12H22M5 5l1.700 1.700M17.300 17.300L19 19M5 19l1.700-1.700M17.300 6.700L19 5",
+  moon: "M20 14.500A8.500 8.500 0 0 1 9.500 4a8.500 8.500 0 1 0 10.500 10.500z",
+  system: "M3 5h18v11H3zM9 20h6M12 16v4"
+};
+function Icon({ name }) {
+  return /* @__PURE__ */ jsx("svg", {
+    viewBox: "0 0 24 24",
+    width: "18",
+    height: "18",
+    fill: "none",
+    stroke: "currentColor",
+    "stroke-width": "1.8",
+    "stroke-linecap": "round",
+    "stroke-linejoin": "round",
+    "aria-hidden": "true",
+    children: /* @__PURE__ */ jsx("path", {
+      d: drawings[name]
+    })
+  });
+}
+
+
+var MIN_LONG = -(2n ** 63n);
+var MAX_LONG = 2n ** 63n - 1n;
+function toLong(value) {
+  const wrapped = BigInt.asIntN(64, value);
+  const number = Number(wrapped);
+  return Number.isSafeInteger(number) ? number : wrapped;
+}
+function parseLong(text) {
+  if (!/^-?\\d{1,30}$/.test(text))
+    return null;
+  const value = BigInt(text);
+  return value === BigInt.asIntN(64, value) ? toLong(value) : null;
+}
+
+function sum(numbers) {
+  return numbers.reduce((total, one) => total + one, 0);
+}
+
+var utf8Decoder = new TextDecoder("utf-8", { ignoreBOM: true });
+var utf8Encoder = new TextEncoder;
+var REMEMBERED_LENGTH = 64;
+var RECENT_COUNT = 256;
+var recent = new Array(RECENT_COUNT).fill("");
+function decodeUtf8(bytes, from, to) {
+  if (to - from > REMEMBERED_LENGTH)
+    return utf8Decoder.decode(bytes.subarray(from, to));
+  let hash = 0;
+  for (let index = from;index < to; index++) {
+    const byte = bytes[index];
+    if (byte > 127)
+      return utf8Decoder.decode(bytes.subarray(from, to));
+    hash = Math.imul(hash, 31) + byte | 0;
+  }
+  const place = (hash ^ hash >>> 8) & RECENT_COUNT - 1;
+  const known = recent[place];
+  if (isAscii(known, bytes, from, to))
+    return known;
+  let text = "";
+  for (let index = from;index < to; index++)
+    text += String.fromCharCode(bytes[index]);
+  return recent[place] = text;
+}
+function isAscii(text, bytes, from, to) {
+  if (text.length !== to - from)
+    return false;
+  for (let index = 0;index < text.length; index++) {
+    if (text.charCodeAt(index) !== bytes[from + index])
+      return false;
+  }
+  return true;
+}
+
+var MAY_LOSE_PRECISION = /\\d(?:[eE]|\\.(?:\\d*0(?!\\d)|0{6})|[\\d.]{15})|-0(?![\\d.])/;
+var { rawJSON } = JSON;
+
+class WrittenNumber {
+  text;
+  constructor(text) {
+    this.text = text;
+  }
+  toJSON() {
+    if (rawJSON === undefined)
+      throw new TypeError("this runtime cannot write a number as a text");
+    return rawJSON(this.text);
+  }
+}
+
+class WrittenJson {
+  utf8;
+  constructor(utf8) {
+    this.utf8 = utf8;
+  }
+  get text() {
+    return decodeUtf8(this.utf8, 0, this.utf8.length);
+  }
+  toJSON() {
+    throw NEEDS_PRINTING;
+  }
+}
+var NEEDS_PRINTING = new TypeError("only printExact can write JSON that is a text");
+function longOf(value) {
+  if (Number.isSafeInteger(value))
+    return value;
+  if (typeof value === "number")
+    return parseLong(String(value));
+  if (!(value instanceof WrittenNumber))
+    return null;
+  const number = Number(value.text);
+  return parseLong(value.text) ?? (Number.isSafeInteger(number) ? number : null);
+}
+var MAX_NESTING = 512;
+function parseExact(text) {
+  checkNesting(text);
+  return parseDigits(text);
+}
+function checkNesting(text) {
+  if (text.length > MAX_NESTING && isTooDeep(text)) {
+    throw new SyntaxError(\`it is nested deeper than \${MAX_NESTING} levels\`);
+  }
+}
+function parseDigits(text) {
+  const value = JSON.parse(text);
+  return MAY_LOSE_PRECISION.test(text) ? new Parser(text).value() : value;
+}
+
+class Parser {
+  #text;
+  #at = 0;
+  constructor(text) {
+    this.#text = text;
+  }
+  value() {
+    switch (this.#next()) {
+      case "[":
+        return this.#list();
+      case "{":
+        return this.#fields();
+      case '"':
+        return this.#string();
+    }
+    WORD.lastIndex = this.#at;
+    const word = WORD.exec(this.#text)[0];
+    this.#at += word.length;
+    const value = JSON.parse(word);
+    return typeof value === "number" && String(value) !== word ? new WrittenNumber(word) : value;
+  }
+  #next() {
+    for (;; this.#at++) {
+      const character = this.#text[this.#at];
+      if (character > " " && character !== "," && character !== ":")
+        return character;
+    }
+  }
+  #list() {
+    const list = [];
+    for (this.#at++;this.#next() !== "]"; )
+      list.push(this.value());
+    this.#at++;
+    return list;
+  }
+  #fields() {
+    const fields = {};
+    for (this.#at++;this.#next() !== "}"; )
+      setField(fields, this.#string(), this.value());
+    this.#at++;
+    return fields;
+  }
+  #string() {
+    const from = this.#at;
+    this.#at = endOfString(this.#text, from + 1) + 1;
+    return JSON.parse(this.#text.slice(from, this.#at));
+  }
+}
+var WORD = /[^,\\]}\\s]+/y;
+function setField(target, name, value) {
+  if (name !== "__proto__")
+    target[name] = value;
+  else
+    Object.defineProperty(target, name, { value, configurable: true, enumerable: true, writable: true });
+}
+function printExact(value, indent = 0) {
+  try {
+    return JSON.stringify(value, null, indent);
+  } catch {
+    return printed(value, { margin: indent === 0 ? "" : \`
+\`, indent: " ".repeat(indent) });
+  }
+}
+function printed(value, layout) {
+  if (typeof value === "bigint")
+    return String(value);
+  if (value instanceof WrittenNumber || value instanceof WrittenJson)
+    return value.text;
+  if (typeof value !== "object" || value === null)
+    return JSON.stringify(value) ?? "null";
+  const inner = { ...layout, margin: layout.margin + layout.indent };
+  const colon = layout.margin === "" ? ":" : ": ";
+  const [open, close] = Array.isArray(value) ? "[]" : "{}";
+  const items = Array.isArray(value) ? value.map((one) => printed(one, inner)) : Object.entries(value).filter(([, one]) => one !== undefined).map(([name, one]) => \`\${JSON.stringify(name)}\${colon}\${printed(one, inner)}\`);
+  if (items.length === 0)
+    return \`\${open}\${close}\`;
+  return \`\${open}\${inner.margin}\${items.join(\`,\${inner.margin}\`)}\${layout.margin}\${close}\`;
+}
+function isTooDeep(text) {
+  let depth = 0;
+  for (let at = 0;at < text.length; at++) {
+    switch (text.charCodeAt(at)) {
+      case 34:
+        at = endOfString(text, at + 1);
+        break;
+      case 91:
+      case 123:
+        if (++depth > MAX_NESTING)
+          return true;
+        break;
+      case 93:
+      case 125:
+        depth--;
+    }
+  }
+  return false;
+}
+function endOfString(text, from) {
+  for (let at = from;; at++) {
+    at = text.indexOf('"', at);
+    if (at < 0)
+      return text.length;
+    let escapes = 0;
+    while (text.charCodeAt(at - 1 - escapes) === 92)
+      escapes++;
+    if (escapes % 2 === 0)
+      return at;
+  }
+}
+
+class ApiError extends Error {
+  name = "ApiError";
+  status;
+  constructor(message, status) {
+    super(message);
+    this.status = status;
+  }
+}
+function path(...segments) {
+  return segments.map((segment) => \`/\${encodeURIComponent(segment)}\`).join("");
+}
+function here(address) {
+  return \`.\${address}\`;
+}
+async function request(method, address, body, signal) {
+  const response = await send(method, address, body, signal);
+  const text = await response.text();
+  let answer = null;
+  try {
+    answer = text === "" ? null : parseExact(text);
+  } catch {
+    if (response.ok)
+      throw new ApiError("The answer is not JSON.", response.status);
+  }
+  if (!response.ok)
+    throw new ApiError(refusal(answer, response), response.status);
+  return answer;
+}
+async function send(method, address, body, signal) {
+  try {
+    return await fetch(here(address), {
+      method,
+      headers: {
+        accept: "application/json",
+        ...body === undefined ? {} : { "content-type": "application/json" }
+      },
+      ...body === undefined ? {} : { body: printExact(body) },
+      ...signal === undefined ? {} : { signal }
+    });
+  } catch (error) {
+    if (signal?.aborted)
+      throw error;
+    throw new ApiError("The broker that serves this page does not answer. Is it running?", 0);
+  }
+}
+function refusal(answer, response) {
+  if (answer !== null && typeof answer === "object") {
+    const { title, detail } = answer;
+    const words = [detail, title].filter((one) => typeof one === "string" && one !== "");
+    if (words.length > 0)
+      return String(words[0]);
+  }
+  return \`The broker answered \${response.status} \${response.statusText}.\`;
+}
+
+class Speed {
+  #intervals;
+  #totalsOf;
+  #last = null;
+  #recent = [];
+  #rates = new Map;
+  constructor(intervals, totalsOf) {
+    this.#intervals = intervals;
+    this.#totalsOf = totalsOf;
+  }
+  get rates() {
+    return this.#rates;
+  }
+  add(atMs, positions) {
+    const last = this.#last;
+    if (last !== null && atMs <= last.atMs)
+      return;
+    this.#last = { atMs, positions };
+    if (last === null)
+      return;
+    const moved = new Map;
+    for (const [name, value] of positions) {
+      const before = last.positions.get(name);
+      if (before === undefined)
+        continue;
+      for (const total of this.#totalsOf(name)) {
+        moved.set(total, (moved.get(total) ?? 0) + Math.max(0, value - before));
+      }
+    }
+    const interval = { seconds: (atMs - last.atMs) / 1000, moved };
+    this.#recent = [...this.#recent, interval].slice(-this.#intervals);
+    this.#rates = new Map([...moved.keys()].map((name) => [name, this.#average(name)]));
+  }
+  reset() {
+    this.#last = null;
+    this.#recent = [];
+    this.#rates = new Map;
+  }
+  #average(name) {
+    let moved = 0;
+    let seconds = 0;
+    for (const interval of this.#recent) {
+      const one = interval.moved.get(name);
+      if (one === undefined)
+        continue;
+      moved += one;
+      seconds += interval.seconds;
+    }
+    return seconds === 0 ? 0 : moved / seconds;
+  }
+}
+
+var KEPT_S = 3600;
+var FINE_AGE_S = 300;
+var COARSE_INTERVAL_S = 10;
+var CAPACITY = 1000;
+var SMOOTHING = { ends: 3, groups: 5 };
+
+class History {
+  times = [];
+  #series = new Map;
+  #gapMs;
+  #maxSeries;
+  #written;
+  #read;
+  constructor({ gapMs, smoothing = SMOOTHING, maxSeries = Infinity }) {
+    this.#gapMs = gapMs;
+    this.#maxSeries = maxSeries;
+    this.#written = new Speed(smoothing.ends, seriesOfPartition);
+    this.#read = new Speed(smoothing.groups, seriesOfReader);
+  }
+  series(name) {
+    return this.#series.get(name) ?? this.times.map(() => null);
+  }
+  latest(name) {
+    return this.#series.get(name)?.at(-1) ?? null;
+  }
+  add(layout, pulse) {
+    const lastSeconds = this.times.at(-1);
+    const seconds = pulse.atMs / 1000;
+    if (lastSeconds !== undefined && seconds <= lastSeconds)
+      return;
+    if (lastSeconds !== undefined && pulse.atMs - lastSeconds * 1000 > this.#maxGapMs) {
+      this.#push(lastSeconds + 1, new Map);
+      this.#written.reset();
+      this.#read.reset();
+    }
+    const ends = endsOf(layout, pulse);
+    const sample = gaugesOf(pulse, ends);
+    if (ends.size > 0)
+      this.#written.add(pulse.offsetsAtMs, ends);
+    if (pulse.groups === null)
+      this.#keep("lag:", sample);
+    else
+      this.#read.add(pulse.atMs, readsOf(pulse.groups));
+    if (ends.size > 0 && this.#written.rates.size === 0)
+      this.#keep("in", sample);
+    if (ends.size > 0 && this.#read.rates.size === 0)
+      this.#keep("out", sample);
+    const moving = ends.size > 0 ? [...this.#written.rates, ...this.#read.rates] : [];
+    for (const [name, rate] of moving)
+      sample.set(name, rate);
+    for (const [place, end] of ends)
+      sample.set(\`end:\${place}\`, end);
+    this.#push(seconds, sample);
+  }
+  get past() {
+    const drawn = [...this.#series].filter(([name]) => !isOfPartition(name));
+    return {
+      times: [...this.times],
+      series: Object.fromEntries(drawn.map(([name, all]) => [name, [...all]]))
+    };
+  }
+  fill({ times, series }) {
+    const end = times.at(-1);
+    if (end === undefined)
+      return;
+    const from = this.times.findIndex((time) => time > end);
+    const newer = from < 0 ? this.times.length : from;
+    const before = new Map([...this.#series].map(([name, values]) => [name, values.slice(newer)]));
+    this.times.splice(0, newer, ...times);
+    this.#series.clear();
+    for (const name of new Set([...Object.keys(series), ...before.keys()])) {
+      const own = before.get(name) ?? this.times.slice(times.length).map(() => null);
+      this.#series.set(name, [...series[name] ?? times.map(() => null), ...own]);
+    }
+    if (from >= 0)
+      return;
+    this.#written.reset();
+    this.#read.reset();
+  }
+  get #maxGapMs() {
+    const [before, last] = this.times.slice(-2);
+    const usualMs = last === undefined ? 0 : (last - before) * 1500;
+    return Math.max(this.#gapMs, Math.min(usualMs, COARSE_INTERVAL_S * 1500));
+  }
+  ageOf(topic, partition, offset) {
+    const ends = this.series(\`end:\${topic}/\${partition}\`);
+    const now = this.times.at(-1) ?? 0;
+    for (let index = ends.length - 1;index >= 0; index--) {
+      const end = ends[index];
+      if (typeof end === "number" && end <= offset)
+        return (now - this.times[index]) * 1000;
+    }
+    return null;
+  }
+  #keep(beginning, sample) {
+    for (const [name, values] of this.#series) {
+      const last = values.at(-1);
+      if (name.startsWith(beginning) && typeof last === "number")
+        sample.set(name, last);
+    }
+  }
+  #push(seconds, sample) {
+    this.times.push(seconds);
+    for (const name of sample.keys()) {
+      const places = name.startsWith("end:") || isOfPartition(name) ? this.#maxSeries / 2 : this.#maxSeries;
+      if (this.#series.has(name) || this.#series.size >= places)
+        continue;
+      this.#series.set(name, this.times.slice(1).map(() => null));
+    }
+    for (const [name, values] of this.#series)
+      values.push(sample.get(name) ?? null);
+    while (this.times[0] < seconds - KEPT_S || this.times.length > CAPACITY)
+      this.#remove(0);
+    this.#thin(seconds - FINE_AGE_S);
+    for (const [name, values] of this.#series) {
+      if (values.at(-1) === null && values.every((value) => value === null))
+        this.#series.delete(name);
+    }
+  }
+  #thin(oldSeconds) {
+    const old = this.times.findLastIndex((time) => time <= oldSeconds);
+    if (old < 1 || this.times[old] - this.times[old - 1] > COARSE_INTERVAL_S - 0.5)
+      return;
+    for (const values of this.#series.values()) {
+      if (values[old] !== null)
+        return this.#remove(old);
+    }
+  }
+  #remove(index) {
+    this.times.splice(index, 1);
+    for (const values of this.#series.values())
+      values.splice(index, 1);
+  }
+}
+function isOfPartition(name) {
+  return name.startsWith("in:") && name.includes("/");
+}
+function endsOf({ topics, version }, pulse) {
+  const ends = new Map;
+  if (pulse.offsets === null || pulse.version !== version)
+    return ends;
+  for (const [index, { name }] of topics.entries()) {
+    for (const [partition, end] of (pulse.offsets[index]?.ends ?? []).entries()) {
+      if (end >= 0)
+        ends.set(\`\${name}/\${partition}\`, end);
+    }
+  }
+  return ends;
+}
+function readsOf(groups) {
+  return new Map(groups.flatMap(({ groupId, committed }) => committed.map(({ topic, partition, offset }) => [\`\${topic}/\${partition}/\${groupId}\`, offset])));
+}
+function seriesOfPartition(place) {
+  const topic = place.slice(0, place.indexOf("/"));
+  const own = [\`in:\${topic}\`, \`in:\${place}\`];
+  return topic.startsWith("__") ? own : ["in", ...own];
+}
+function seriesOfReader(place) {
+  const [topic = "", , ...group] = place.split("/");
+  const groupId = group.join("/");
+  return ["out", \`out:\${groupId}\`, \`out:\${topic}>\${groupId}\`];
+}
+function gaugesOf({ local, quorum, groups }, ends) {
+  const sample = new Map;
+  const put = (name, value) => {
+    if (value !== null && value !== undefined)
+      sample.set(name, value);
+  };
+  if (local !== null && local.windowMs > 0) {
+    put("bytesIn", local.totals.bytesInPerSecond);
+    put("bytesOut", local.totals.bytesOutPerSecond);
+    for (const api of ["produce", "fetch"]) {
+      put(\`\${api}P50\`, local[api].p50Ms);
+      put(\`\${api}P99\`, local[api].p99Ms);
+    }
+  }
+  for (const { id, lag } of quorum?.replicas ?? [])
+    put(\`quorumLag:\${id}\`, lag);
+  for (const { groupId, committed } of groups ?? []) {
+    const lags = committed.map(({ topic, partition, offset }) => Math.max(0, (ends.get(\`\${topic}/\${partition}\`) ?? offset) - offset));
+    if (lags.length > 0)
+      put(\`lag:\${groupId}\`, lags.reduce((sum, lag) => sum + lag, 0));
+  }
+  return sample;
+}
+
+var connection = signal("connecting");
+var session = signal({ demo: false });
+var layout = signal(null);
+var pulse = signal(null);
+var groups = signal(null);
+var endsOfGroups = signal(new Map);
+var storage = signal(null);
+var GAP_MS = 3500;
+var transactions = signal([]);
+var history = new History({ gapMs: GAP_MS });
+var beat = signal(0);
+function latestRate(series) {
+  return history.latest(series) ?? 0;
+}
+var HIDDEN_MS = 20000;
+var SILENCE_MS = 5000;
+var RETRY_MS = 1000;
+var FIRST_RETRY_MS = 50;
+var source = null;
+var failures = 0;
+var hiding;
+function open() {
+  source?.close();
+  const stream = source = new EventSource(here("/dashboard/events"));
+  stream.addEventListener("layout", (event) => {
+    layout.value = JSON.parse(event.data);
+  });
+  const giveUp = () => {
+    clearTimeout(silence);
+    stream.close();
+    if (source !== stream)
+      return;
+    source = null;
+    const isFirst = failures++ === 0;
+    if (!isFirst)
+      connection.value = "lost";
+    const waitMs = isFirst ? FIRST_RETRY_MS : RETRY_MS;
+    setTimeout(() => source === null && document.visibilityState === "visible" && open(), waitMs);
+  };
+  let silence = setTimeout(giveUp, SILENCE_MS);
+  stream.addEventListener("pulse", (event) => {
+    clearTimeout(silence);
+    silence = setTimeout(giveUp, SILENCE_MS);
+    takePulse(JSON.parse(event.data));
+  });
+  stream.onerror = giveUp;
+}
+function takePulse(next) {
+  failures = 0;
+  batch(() => {
+    connection.value = "live";
+    if (next.groups !== null) {
+      groups.value = next.groups;
+      if (layout.value !== null)
+        endsOfGroups.value = endsOf(layout.value, next);
+    }
+    if (next.storage !== null)
+      storage.value = next.storage;
+    transactions.value = next.transactions ?? transactions.value;
+    pulse.value = next;
+    if (layout.value !== null)
+      history.add(layout.value, next);
+    beat.value++;
+  });
+}
+function startLive() {
+  open();
+  loadPast();
+  document.addEventListener("visibilitychange", () => {
+    clearTimeout(hiding);
+    if (document.visibilityState === "visible") {
+      if (source === null) {
+        open();
+        loadPast();
+      }
+      return;
+    }
+    hiding = setTimeout(() => {
+      source?.close();
+      source = null;
+    }, HIDDEN_MS);
+  });
+}
+async function loadPast() {
+  try {
+    const response = await fetch(here("/dashboard/history"));
+    if (!response.ok)
+      return;
+    history.fill(await response.json());
+    beat.value++;
+  } catch {}
+}
+async function loadSession() {
+  try {
+    const response = await fetch(here("/dashboard/session"));
+    if (response.ok)
+      session.value = await response.json();
+  } catch {}
+}
+
+function parseRoute(fragment) {
+  const [path = "", ...query] = fragment.replace(/^#?\\/?/, "").split("?");
+  const segments = path.split("/").filter((segment) => segment !== "").map(decode);
+  return { path: segments, query: new URLSearchParams(query.join("?")) };
+}
+function decode(segment) {
+  try {
+    return decodeURIComponent(segment);
+  } catch {
+    return segment;
+  }
+}
+function hrefOf(path, query = {}) {
+  const search = new URLSearchParams(query).toString();
+  return \`#/\${path.map((segment) => encodeURIComponent(segment)).join("/")}\${search === "" ? "" : \`?\${search}\`}\`;
+}
+var route = signal2(parseRoute(globalThis.location?.hash ?? ""));
+var visits = signal2(0);
+function followLocation() {
+  addEventListener("hashchange", () => {
+    route.value = parseRoute(location.hash);
+    visits.value++;
+  });
+}
+function goTo(path) {
+  location.hash = hrefOf(path);
+}
+function noteInAddress(values) {
+  const { path, query: before } = route.peek();
+  const query = new URLSearchParams(before);
+  for (const [name, value] of Object.entries(values)) {
+    if (value === null)
+      query.delete(name);
+    else
+      query.set(name, value);
+  }
+  if (query.toString() === before.toString())
+    return;
+  globalThis.history.replaceState(null, "", hrefOf(path, Object.fromEntries(query)));
+  route.value = { path, query };
+}
+function useAddress(name, usual = "") {
+  return useNoted(name, usual, { read: (text) => text ?? usual, write: (value) => value });
+}
+function useAddressFlag(name) {
+  return useNoted(name, false, { read: (text) => text !== null, write: () => "yes" });
+}
+function useNoted(name, usual, { read, write }) {
+  const value = useSignal(read(route.peek().query.get(name)));
+  useSignalEffect(() => {
+    value.value = read(route.value.query.get(name));
+  });
+  useSignalEffect(() => noteInAddress({ [name]: value.value === usual ? null : write(value.value) }));
+  return value;
+}
+
+var KEY = "sluice.theme";
+function stored() {
+  try {
+    const value = localStorage.getItem(KEY);
+    return value === "light" || value === "dark" ? value : "system";
+  } catch {
+    return "system";
+  }
+}
+var theme = signal3("system");
+var colours = signal3(0);
+function chooseTheme(next) {
+  theme.value = next;
+  if (next === "system")
+    delete document.documentElement.dataset["theme"];
+  else
+    document.documentElement.dataset["theme"] = next;
+  try {
+    if (next === "system")
+      localStorage.removeItem(KEY);
+    else
+      localStorage.setItem(KEY, next);
+  } catch {}
+  colours.value++;
+}
+function startTheme() {
+  chooseTheme(stored());
+  matchMedia("(prefers-color-scheme: dark)").addEventListener("change", () => colours.value++);
+}
+function colour(name) {
+  return getComputedStyle(document.documentElement).getPropertyValue(name).trim();
+}
+
+
+var UNITS = ["B", "KiB", "MiB", "GiB", "TiB", "PiB"];
+function humanBytes(bytes) {
+  let value = bytes;
+  let unit = 0;
+  while (value >= 1024 && unit < UNITS.length - 1) {
+    value /= 1024;
+    unit++;
+  }
+  return \`\${value < 10 && unit > 0 ? value.toFixed(1) : Math.round(value)} \${UNITS[unit]}\`;
+}
+
+var whole = new Intl.NumberFormat("en", { maximumFractionDigits: 0 });
+var short = new Intl.NumberFormat("en", { notation: "compact", maximumSignificantDigits: 3 });
+var UNKNOWN = "–";
+function count(value) {
+  return value === null || value === undefined || value < 0 ? UNKNOWN : whole.format(value);
+}
+function compact(value) {
+  if (value === null || value === undefined || !Number.isFinite(value))
+    return UNKNOWN;
+  return short.format(value);
+}
+function bytes(value) {
+  if (value === null || value === undefined || value < 0 || !Number.isFinite(value))
+    return UNKNOWN;
+  return humanBytes(value);
+}
+function byteRate(value) {
+  const text = bytes(value);
+  return text === UNKNOWN ? text : \`\${text}/s\`;
+}
+function rate(value) {
+  const text = compact(value);
+  return text === UNKNOWN ? text : \`\${text}/s\`;
+}
+var longUnits = [
+  { name: "d", ms: 86400000, rest: { name: "h", ms: 3600000 } },
+  { name: "h", ms: 3600000, rest: { name: "min", ms: 60000 } },
+  { name: "min", ms: 60000, rest: { name: "s", ms: 1000 } }
+];
+function duration(ms) {
+  if (ms === null || ms === undefined || ms < 0 || !Number.isFinite(ms))
+    return UNKNOWN;
+  if (ms < 1)
+    return \`\${Number(ms.toPrecision(2))} ms\`;
+  if (ms < 10)
+    return \`\${ms.toFixed(1)} ms\`;
+  if (ms < 1000)
+    return \`\${Math.round(ms)} ms\`;
+  if (ms < 60000)
+    return \`\${Number((ms / 1000).toFixed(1))} s\`;
+  for (const { name, ms: unitMs, rest } of longUnits) {
+    const rounded = Math.round(ms / rest.ms) * rest.ms;
+    if (rounded < unitMs)
+      continue;
+    const more = Math.floor(rounded % unitMs / rest.ms);
+    return \`\${Math.floor(rounded / unitMs)} \${name}\${more === 0 ? "" : \` \${more} \${rest.name}\`}\`;
+  }
+  return "1 min";
+}
+function digitsBehindMs(value) {
+  if (value >= 1000000000000000000)
+    return 6;
+  return value >= 1000000000000000 && value < 10000000000000000 ? 3 : 0;
+}
+function timestamp(value) {
+  if (value === null || value === undefined || value < 0)
+    return UNKNOWN;
+  const digits = digitsBehindMs(value);
+  const whole = String(BigInt(value));
+  const at = new Date(Number(whole.slice(0, whole.length - digits)));
+  if (Number.isNaN(at.getTime()))
+    return whole;
+  const day = \`\${at.getFullYear()}-\${padded(at.getMonth() + 1)}-\${padded(at.getDate())}\`;
+  return \`\${day} \${clock(at)}.\${padded(at.getMilliseconds(), 3)}\${whole.slice(whole.length - digits)}\`;
+}
+function clock(at) {
+  return [at.getHours(), at.getMinutes(), at.getSeconds()].map((part) => padded(part)).join(":");
+}
+function padded(part, width = 2) {
+  return String(part).padStart(width, "0");
+}
+function plural(amount, one, many = \`\${one}s\`) {
+  return \`\${whole.format(amount)} \${amount === 1 ? one : many}\`;
+}
+
+var topicViews = computed(() => topicsOf(layout.value, pulse.value, storage.value));
+var brokerViews = computed(() => brokersOf(layout.value, pulse.value, storage.value));
+var groupViews = computed(() => groupsOf(groups.value, endsOfGroups.value));
+var topicShapes = computed(() => topicsOf(layout.value, null, null));
+var partitionShapes = computed(() => topicShapes.value.flatMap(({ partitions }) => partitions));
+function healthOf({ leader, isr, replicas }, minIsr) {
+  if (leader < 0)
+    return "offline";
+  if (isr.length < Math.min(minIsr, replicas.length))
+    return "under-min-isr";
+  return isr.length < replicas.length ? "under-replicated" : "well";
+}
+function topicsOf(known, now, disks) {
+  if (known === null)
+    return [];
+  const replicas = new Map(disks?.replicas.map((one) => [\`\${one.topic}/\${one.partition}/\${one.broker}\`, one]));
+  const offsets = now?.version === known.version ? now.offsets : null;
+  return known.topics.map((topic, index) => {
+    const { starts = [], ends = [] } = offsets?.[index] ?? {};
+    const partitions = topic.partitions.map((partition, number) => {
+      const leading = replicas.get(\`\${topic.name}/\${number}/\${partition.leader}\`);
+      return {
+        ...partition,
+        topic: topic.name,
+        index: number,
+        start: starts[number] ?? -1,
+        end: ends[number] ?? -1,
+        sizeBytes: leading?.sizeBytes ?? -1,
+        remote: leading?.remote ?? null,
+        health: healthOf(partition, topic.minInsyncReplicas)
+      };
+    });
+    return viewOf(topic, partitions);
+  });
+}
+function viewOf({ name, isInternal }, partitions) {
+  const sum = (value) => partitions.reduce((total, one) => total + Math.max(0, value(one)), 0);
+  return {
+    name,
+    isInternal,
+    replication: Math.max(0, ...partitions.map(({ replicas }) => replicas.length)),
+    records: sum(({ start, end }) => end - Math.max(0, start)),
+    sizeBytes: sum(({ sizeBytes }) => sizeBytes),
+    partitions
+  };
+}
+function brokersOf(known, now, disks) {
+  if (known === null)
+    return [];
+  const voters = new Set((now?.quorum?.replicas ?? []).filter(({ isVoter }) => isVoter).map(({ id }) => id));
+  const partitions = known.topics.flatMap(({ isInternal, partitions }) => partitions.map((partition) => ({ ...partition, isInternal })));
+  return known.brokers.map((broker) => {
+    const { id } = broker;
+    const here = partitions.filter(({ replicas }) => replicas.includes(id));
+    const led = here.filter(({ leader }) => leader === id);
+    const own = (disks?.replicas ?? []).filter((replica) => replica.broker === id);
+    return {
+      ...broker,
+      leaders: led.filter(({ isInternal }) => !isInternal).length,
+      replicas: here.filter(({ isInternal }) => !isInternal).length,
+      internalLeaders: led.filter(({ isInternal }) => isInternal).length,
+      internalReplicas: here.filter(({ isInternal }) => isInternal).length,
+      outOfSync: here.filter(({ isr }) => !isr.includes(id)).length,
+      dataBytes: own.length === 0 ? -1 : own.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0),
+      isVoter: voters.has(id),
+      isActiveController: now?.quorum?.leaderId === id,
+      isServingPage: known.nodeId === id
+    };
+  });
+}
+function groupsOf(known, ends) {
+  return (known ?? []).map((group) => ({
+    ...group,
+    lag: group.committed.reduce((sum, { topic, partition, offset }) => {
+      const end = ends.get(\`\${topic}/\${partition}\`) ?? offset;
+      return sum + Math.max(0, end - offset);
+    }, 0),
+    topics: [...new Set(group.committed.map(({ topic }) => topic))].sort()
+  }));
+}
+function withInternal(one, things) {
+  const internal = things.filter(({ isInternal }) => isInternal).length;
+  return \`\${plural(things.length - internal, one)}\${internal === 0 ? "" : \` and \${count(internal)} internal\`}\`;
+}
+var isStale = computed(() => connection.value === "lost" || pulse.value !== null && pulse.value.quorum === null);
+var troubles = computed(() => {
+  const found = [];
+  const partitions = partitionShapes.value;
+  const number = (health) => partitions.filter((one) => one.health === health).length;
+  const say = (tone, amount, one, many) => {
+    if (amount > 0)
+      found.push({ tone, text: plural(amount, one, many), href: "#/brokers" });
+  };
+  say("bad", number("offline"), "partition has no leader", "partitions have no leader");
+  say("bad", number("under-min-isr"), "partition refuses acks=all", "partitions refuse acks=all");
+  if (pulse.value !== null && pulse.value.quorum === null) {
+    found.push({ tone: "bad", text: "no controller answers", href: "#/quorum" });
+  }
+  const fenced = brokerViews.value.filter(({ isFenced }) => isFenced).length;
+  say("warn", fenced, "broker is fenced", "brokers are fenced");
+  const behind = number("under-replicated");
+  say("warn", behind, "partition lacks in-sync replicas", "partitions lack in-sync replicas");
+  return found;
+});
+
+var places = [
+  { path: "", label: "Overview", icon: "overview" },
+  { path: "brokers", label: "Brokers", icon: "brokers" },
+  { path: "topics", label: "Topics", icon: "topics" },
+  { path: "groups", label: "Groups", icon: "groups" },
+  { path: "flow", label: "Flow", icon: "flow" },
+  { path: "quorum", label: "Quorum", icon: "quorum" },
+  { path: "manual", label: "Manual", icon: "manual" }
+];
+var laboratory = { path: "laboratory", label: "Lab", icon: "laboratory" };
+var nextTheme = { system: "light", light: "dark", dark: "system" };
+var themeIcons = { system: "system", light: "sun", dark: "moon" };
+function ThemeButton() {
+  const now = theme.value;
+  return /* @__PURE__ */ jsx("button", {
+    type: "button",
+    class: "button compact",
+    "aria-label": \`Colours: \${now}. Change to \${nextTheme[now]}\`,
+    title: \`Colours: \${now}\`,
+    onClick: () => chooseTheme(nextTheme[now]),
+    children: /* @__PURE__ */ jsx(Icon, {
+      name: themeIcons[now]
+    })
+  });
+}
+function Navigation() {
+  const [current = ""] = route.value.path;
+  const shown = session.value.demo ? [...places, laboratory] : places;
+  return /* @__PURE__ */ jsx("nav", {
+    class: "nav",
+    "aria-label": "Screens",
+    children: /* @__PURE__ */ jsx("ul", {
+      children: shown.map(({ path, label, icon }) => /* @__PURE__ */ jsx("li", {
+        children: /* @__PURE__ */ jsxs("a", {
+          href: \`#/\${path}\`,
+          "aria-current": current === path ? "page" : undefined,
+          children: [
+            /* @__PURE__ */ jsx(Icon, {
+              name: icon
+            }),
+            label
+          ]
+        })
+      }, path))
+    })
+  });
+}
+function Verdict() {
+  if (connection.value === "lost")
+    return /* @__PURE__ */ jsx(Chip, {
+      tone: "warn",
+      children: "No connection"
+    });
+  if (connection.value === "connecting")
+    return /* @__PURE__ */ jsx(Chip, {
+      children: "Connecting"
+    });
+  const [worst] = troubles.value;
+  if (worst === undefined)
+    return /* @__PURE__ */ jsx(Chip, {
+      tone: "good",
+      children: "All well"
+    });
+  return /* @__PURE__ */ jsx(Chip, {
+    tone: worst.tone,
+    children: worst.tone === "bad" ? "Trouble" : "Degraded"
+  });
+}
+function StaleNote() {
+  if (!isStale.value)
+    return null;
+  return /* @__PURE__ */ jsx("div", {
+    class: "lost",
+    role: "status",
+    children: connection.value === "lost" ? "No broker answers; what you see is how it was. Trying again every second." : "No controller leads the cluster: who serves and who leads is shown as it last was, and nothing of it can change."
+  });
+}
+function Frame({ children }) {
+  return /* @__PURE__ */ jsxs("div", {
+    class: "frame",
+    children: [
+      /* @__PURE__ */ jsx("a", {
+        class: "skip",
+        href: "#content",
+        onClick: (event) => {
+          event.preventDefault();
+          document.querySelector("h1")?.focus();
+        },
+        children: "Skip to the content"
+      }),
+      /* @__PURE__ */ jsxs("div", {
+        class: "side",
+        children: [
+          /* @__PURE__ */ jsxs("a", {
+            class: "brand",
+            href: "#/",
+            children: [
+              /* @__PURE__ */ jsx("img", {
+                src: document.querySelector('link[rel="icon"]')?.href ?? "",
+                alt: ""
+              }),
+              "Sluice"
+            ]
+          }),
+          /* @__PURE__ */ jsx(Navigation, {}),
+          /* @__PURE__ */ jsxs("footer", {
+            children: [
+              /* @__PURE__ */ jsx("span", {
+                role: "status",
+                children: /* @__PURE__ */ jsx(Verdict, {})
+              }),
+              /* @__PURE__ */ jsx("span", {
+                class: "of-cluster",
+                children: layout.value === null ? "" : \`Sluice \${layout.value.software}, by broker \${layout.value.nodeId}\`
+              }),
+              /* @__PURE__ */ jsx("span", {
+                children: /* @__PURE__ */ jsx(ThemeButton, {})
+              })
+            ]
+          })
+        ]
+      }),
+      /* @__PURE__ */ jsxs("main", {
+        class: "main",
+        id: "content",
+        children: [
+          /* @__PURE__ */ jsx(StaleNote, {}),
+          children
+        ]
+      })
+    ]
+  });
+}
+
+function Field({ id, label, hint, class: look = "", children }) {
+  return /* @__PURE__ */ jsxs("div", {
+    class: \`field \${look}\`,
+    children: [
+      /* @__PURE__ */ jsx("label", {
+        for: id,
+        children: label
+      }),
+      children,
+      hint && /* @__PURE__ */ jsx("span", {
+        class: "hint",
+        id: \`\${id}-hint\`,
+        children: hint
+      })
+    ]
+  });
+}
+function TextField({ label, value, hint, class: look, type = "text", ...input }) {
+  const id = useId();
+  return /* @__PURE__ */ jsx(Field, {
+    id,
+    label,
+    hint,
+    class: look,
+    children: /* @__PURE__ */ jsx("input", {
+      ...input,
+      type,
+      id,
+      class: "input",
+      value: value.value,
+      step: 1,
+      autocomplete: "off",
+      spellcheck: false,
+      "aria-describedby": hint && \`\${id}-hint\`,
+      onInput: (event) => value.value = event.currentTarget.value
+    })
+  });
+}
+function TextArea({ value, placeholder, ...field }) {
+  const id = useId();
+  return /* @__PURE__ */ jsx(Field, {
+    ...field,
+    id,
+    children: /* @__PURE__ */ jsx("textarea", {
+      id,
+      class: "input",
+      spellcheck: false,
+      value: value.value,
+      placeholder,
+      "aria-describedby": field.hint && \`\${id}-hint\`,
+      onInput: (event) => value.value = event.currentTarget.value
+    })
+  });
+}
+function Choice({ value, options, ...field }) {
+  const id = useId();
+  return /* @__PURE__ */ jsx(Field, {
+    ...field,
+    id,
+    children: /* @__PURE__ */ jsx("select", {
+      id,
+      class: "input",
+      value: value.value,
+      onChange: (event) => value.value = event.currentTarget.value,
+      children: options.map(([one, text]) => /* @__PURE__ */ jsx("option", {
+        value: one,
+        children: text
+      }, one))
+    })
+  });
+}
+function Check({ label, value }) {
+  return /* @__PURE__ */ jsxs("label", {
+    class: "check",
+    children: [
+      /* @__PURE__ */ jsx("input", {
+        type: "checkbox",
+        checked: value.value,
+        onChange: (event) => value.value = event.currentTarget.checked
+      }),
+      label
+    ]
+  });
+}
+
+var roles = { leader: "leads", "in-sync": "in sync", behind: "not in sync" };
+function roleOf({ leader, isr }, broker) {
+  if (leader === broker)
+    return "leader";
+  return isr.includes(broker) ? "in-sync" : "behind";
+}
+function Gate({ partition, broker, children }) {
+  const role = roleOf(partition, broker);
+  const title = \`\${partition.topic}-\${partition.index}: broker \${broker} \${roles[role]}\`;
+  return /* @__PURE__ */ jsx("span", {
+    class: \`gate \${role}\`,
+    title,
+    children
+  });
+}
+
+function Table({ label, heads, class: look, children }) {
+  return /* @__PURE__ */ jsx("div", {
+    class: "scroll",
+    role: "region",
+    "aria-label": label,
+    tabIndex: 0,
+    children: /* @__PURE__ */ jsxs("table", {
+      class: look,
+      children: [
+        heads && /* @__PURE__ */ jsx("thead", {
+          children: /* @__PURE__ */ jsx("tr", {
+            children: heads
+          })
+        }),
+        /* @__PURE__ */ jsx("tbody", {
+          children
+        })
+      ]
+    })
+  });
+}
+function headsOf(columns) {
+  return columns.map(({ head, class: look, isHeadHidden }) => /* @__PURE__ */ jsx("th", {
+    class: look,
+    children: isHeadHidden ? /* @__PURE__ */ jsx("span", {
+      class: "hidden",
+      children: head
+    }) : head
+  }, head));
+}
+function ColumnTable({ label, class: look, rows, keyOf, columns, heads = headsOf(columns) }) {
+  return /* @__PURE__ */ jsx(Table, {
+    label,
+    class: look,
+    heads,
+    children: rows.map((row) => /* @__PURE__ */ jsx("tr", {
+      children: columns.map(({ head, class: look, cell }) => /* @__PURE__ */ jsx("td", {
+        class: look,
+        children: cell(row)
+      }, head))
+    }, keyOf(row)))
+  });
+}
+function SortedTable({ rows, columns, order, most = Infinity, ...others }) {
+  const chosen = useAddress("sort", order);
+  const isDown = chosen.value.startsWith("-");
+  const by = columns.find(({ id }) => id === chosen.value.replace(/^-/, "")) ?? columns[0];
+  const sorted = rows.toSorted((a, b) => (isDown ? -1 : 1) * compare(by.value(a), by.value(b)));
+  const heads = columns.map((column) => {
+    const isOn = column === by;
+    const isNextDown = isOn ? !isDown : column.class === "number";
+    return /* @__PURE__ */ jsx("th", {
+      class: column.class,
+      "aria-sort": isOn ? isDown ? "descending" : "ascending" : "none",
+      children: /* @__PURE__ */ jsx("button", {
+        type: "button",
+        class: "sort",
+        "data-on": isOn ? isDown ? "down" : "up" : undefined,
+        onClick: () => chosen.value = isNextDown ? \`-\${column.id}\` : column.id,
+        children: column.head
+      })
+    }, column.id);
+  });
+  const shown = columns.map(({ value, cell = value, ...column }) => ({ ...column, cell }));
+  return /* @__PURE__ */ jsx(ColumnTable, {
+    ...others,
+    rows: sorted.slice(0, most),
+    columns: shown,
+    heads
+  });
+}
+function compare(a, b) {
+  return a < b ? -1 : a > b ? 1 : 0;
+}
+
+var MAX_TOPICS = 100;
+function Gates({ topic, broker }) {
+  const partitions = topic.partitions.filter(({ replicas }) => replicas.includes(broker));
+  const byRole = Map.groupBy(partitions, (partition) => roleOf(partition, broker));
+  const summary = [...byRole].map(([role, { length }]) => \`\${length} \${roles[role]}\`).join(", ");
+  return /* @__PURE__ */ jsx("span", {
+    class: "gates",
+    role: "img",
+    "aria-label": summary === "" ? "none" : summary,
+    children: partitions.map((partition) => /* @__PURE__ */ jsx(Gate, {
+      partition,
+      broker,
+      children: partition.index
+    }, partition.index))
+  });
+}
+function PartitionMap() {
+  const internal = useAddressFlag("internal");
+  const troubled = useAddressFlag("trouble");
+  const brokers = brokerViews.value;
+  const topics = topicShapes.value.filter(({ isInternal, partitions }) => (internal.value || !isInternal) && (!troubled.value || partitions.some(({ health }) => health !== "well")));
+  return /* @__PURE__ */ jsxs(Panel, {
+    title: "Partitions on brokers",
+    flush: true,
+    aside: /* @__PURE__ */ jsxs("span", {
+      class: "row",
+      children: [
+        /* @__PURE__ */ jsx(Check, {
+          label: "Internal",
+          value: internal
+        }),
+        /* @__PURE__ */ jsx(Check, {
+          label: "Only problems",
+          value: troubled
+        })
+      ]
+    }),
+    children: [
+      /* @__PURE__ */ jsxs("div", {
+        class: "legend map-legend",
+        children: [
+          /* @__PURE__ */ jsxs("span", {
+            children: [
+              /* @__PURE__ */ jsx("span", {
+                class: "gate leader",
+                children: "0"
+              }),
+              " leads"
+            ]
+          }),
+          /* @__PURE__ */ jsxs("span", {
+            children: [
+              /* @__PURE__ */ jsx("span", {
+                class: "gate in-sync",
+                children: "0"
+              }),
+              " follows, in sync"
+            ]
+          }),
+          /* @__PURE__ */ jsxs("span", {
+            children: [
+              /* @__PURE__ */ jsx("span", {
+                class: "gate behind",
+                children: "0"
+              }),
+              " behind or away"
+            ]
+          }),
+          /* @__PURE__ */ jsxs("span", {
+            children: [
+              /* @__PURE__ */ jsx("span", {
+                class: "gate offline",
+                children: "0"
+              }),
+              " no leader"
+            ]
+          })
+        ]
+      }),
+      topics.length === 0 ? /* @__PURE__ */ jsx(Empty, {
+        title: troubled.value ? "No partition is in trouble" : "No topics yet",
+        children: !internal.value && /* @__PURE__ */ jsx("p", {
+          class: "quiet",
+          children: 'Internal topics are shown when "Internal" is ticked.'
+        })
+      }) : /* @__PURE__ */ jsx(ColumnTable, {
+        label: "Partitions on brokers",
+        class: "map",
+        rows: topics.slice(0, MAX_TOPICS),
+        keyOf: ({ name }) => name,
+        columns: [
+          { head: "Topic", cell: ({ name }) => /* @__PURE__ */ jsx("a", {
+            href: hrefOf(["topics", name]),
+            children: name
+          }) },
+          ...brokers.map(({ id, isFenced }) => ({
+            head: \`Broker \${id}\${isFenced ? " (fenced)" : ""}\`,
+            cell: (topic) => /* @__PURE__ */ jsx(Gates, {
+              topic,
+              broker: id
+            })
+          })),
+          { head: "No leader", cell: (topic) => /* @__PURE__ */ jsx(Orphans, {
+            topic
+          }) }
+        ]
+      })
+    ]
+  });
+}
+function Orphans({ topic }) {
+  const orphans = topic.partitions.filter(({ leader }) => leader < 0);
+  if (orphans.length === 0)
+    return /* @__PURE__ */ jsx("span", {
+      class: "quiet",
+      children: "none"
+    });
+  return /* @__PURE__ */ jsx("span", {
+    class: "gates",
+    role: "img",
+    "aria-label": \`\${plural(orphans.length, "partition")} without leader\`,
+    children: orphans.map(({ index }) => /* @__PURE__ */ jsx("span", {
+      class: "gate offline",
+      children: index
+    }, index))
+  });
+}
+
+var NO_RACK = "No rack";
+function BrokerState({ broker: { isFenced, isStopping } }) {
+  if (isFenced)
+    return /* @__PURE__ */ jsx(Chip, {
+      tone: "bad",
+      children: "Fenced"
+    });
+  if (isStopping)
+    return /* @__PURE__ */ jsx(Chip, {
+      tone: "warn",
+      children: "Leaving"
+    });
+  return /* @__PURE__ */ jsx(Chip, {
+    tone: "good",
+    children: "Serves"
+  });
+}
+function Disks({ broker: { id, dataBytes } }) {
+  const disks = (storage.value?.disks ?? []).filter((one) => one.broker === id && one.totalBytes > 0);
+  return /* @__PURE__ */ jsxs("div", {
+    class: "disks quiet small",
+    children: [
+      /* @__PURE__ */ jsxs("span", {
+        children: [
+          bytes(dataBytes),
+          " of logs"
+        ]
+      }),
+      disks.map(({ path, totalBytes, usableBytes }) => {
+        const words = \`\${bytes(usableBytes)} available of \${bytes(totalBytes)}\`;
+        const taken = 1 - usableBytes / totalBytes;
+        return /* @__PURE__ */ jsxs("div", {
+          title: path,
+          children: [
+            /* @__PURE__ */ jsx(Bar, {
+              share: taken,
+              warn: taken > 0.85,
+              label: words
+            }),
+            /* @__PURE__ */ jsxs("span", {
+              children: [
+                disks.length > 1 && /* @__PURE__ */ jsx("code", {
+                  children: path
+                }),
+                " ",
+                words
+              ]
+            })
+          ]
+        }, path);
+      })
+    ]
+  });
+}
+function Partitions({ label, own, internal }) {
+  return /* @__PURE__ */ jsxs("div", {
+    children: [
+      /* @__PURE__ */ jsx("dt", {
+        children: label
+      }),
+      /* @__PURE__ */ jsxs("dd", {
+        children: [
+          count(own),
+          internal > 0 && /* @__PURE__ */ jsxs("small", {
+            title: "of internal topics",
+            children: [
+              "and ",
+              count(internal),
+              " internal"
+            ]
+          })
+        ]
+      })
+    ]
+  });
+}
+function BrokerCard({ broker }) {
+  const { id, host, port, outOfSync, isVoter, isActiveController, isServingPage } = broker;
+  return /* @__PURE__ */ jsxs("article", {
+    class: \`broker \${broker.isFenced ? "fenced" : ""}\`,
+    "aria-label": \`Broker \${id}\`,
+    children: [
+      /* @__PURE__ */ jsxs("div", {
+        class: "row",
+        children: [
+          /* @__PURE__ */ jsxs("h3", {
+            class: "broker-name",
+            children: [
+              "Broker ",
+              id
+            ]
+          }),
+          /* @__PURE__ */ jsx(BrokerState, {
+            broker
+          })
+        ]
+      }),
+      /* @__PURE__ */ jsxs("p", {
+        class: "row small",
+        children: [
+          /* @__PURE__ */ jsxs("code", {
+            children: [
+              host,
+              ":",
+              port
+            ]
+          }),
+          isActiveController && /* @__PURE__ */ jsx(Chip, {
+            tone: "accent",
+            children: "Active controller"
+          }),
+          isVoter && !isActiveController && /* @__PURE__ */ jsx(Chip, {
+            children: "Controller"
+          }),
+          isServingPage && /* @__PURE__ */ jsx("span", {
+            class: "quiet",
+            children: "serves this page"
+          })
+        ]
+      }),
+      /* @__PURE__ */ jsxs("dl", {
+        class: "broker-figures",
+        children: [
+          /* @__PURE__ */ jsx(Partitions, {
+            label: "Leads",
+            own: broker.leaders,
+            internal: broker.internalLeaders
+          }),
+          /* @__PURE__ */ jsx(Partitions, {
+            label: "Replicas",
+            own: broker.replicas,
+            internal: broker.internalReplicas
+          }),
+          /* @__PURE__ */ jsxs("div", {
+            class: outOfSync > 0 ? "warn" : "",
+            children: [
+              /* @__PURE__ */ jsx("dt", {
+                children: "Behind"
+              }),
+              /* @__PURE__ */ jsx("dd", {
+                children: count(outOfSync)
+              })
+            ]
+          })
+        ]
+      }),
+      /* @__PURE__ */ jsx(Disks, {
+        broker
+      })
+    ]
+  });
+}
+function Brokers() {
+  const brokers = brokerViews.value;
+  const machines = new Set(brokers.map(({ host }) => host)).size;
+  const isRack = machines > 1 && machines < brokers.length;
+  const racks = Map.groupBy(brokers, ({ rack, host }) => rack ?? (isRack ? host : NO_RACK));
+  return /* @__PURE__ */ jsxs(Fragment, {
+    children: [
+      /* @__PURE__ */ jsx(PageHead, {
+        title: "Brokers",
+        lead: "Who is there, who leads, and whose copies are in sync. Controllers vote on the metadata; one of them is active."
+      }),
+      /* @__PURE__ */ jsxs("div", {
+        class: "stack",
+        children: [
+          brokers.length === 0 && /* @__PURE__ */ jsx(Panel, {
+            children: /* @__PURE__ */ jsx(Empty, {
+              title: layout.value === null ? "Loading" : "No broker is registered"
+            })
+          }),
+          /* @__PURE__ */ jsx("div", {
+            class: "racks",
+            children: [...racks].map(([rack, members]) => /* @__PURE__ */ jsxs("section", {
+              class: "rack",
+              "aria-label": rack === NO_RACK ? rack : \`Rack \${rack}\`,
+              children: [
+                (racks.size > 1 || rack !== NO_RACK) && /* @__PURE__ */ jsx("h2", {
+                  children: rack
+                }),
+                /* @__PURE__ */ jsx("div", {
+                  class: "rack-brokers",
+                  children: members.map((broker) => /* @__PURE__ */ jsx(BrokerCard, {
+                    broker
+                  }, broker.id))
+                })
+              ]
+            }, rack))
+          }),
+          brokers.length > 0 && /* @__PURE__ */ jsx(PartitionMap, {})
+        ]
+      })
+    ]
+  });
+}
+
+
+var MIN_BOX = 34;
+var MIN_BAND = 1.5;
+var GAP = 18;
+var FLOW_HEIGHT = 260;
+function flowLayout(topics, groups, width) {
+  const inflow = sum(topics.flatMap(({ partitions }) => partitions));
+  const reads = groups.flatMap((group) => group.reads);
+  const scale = FLOW_HEIGHT / Math.max(inflow, sum(reads.map(({ rate }) => rate)), 0.000000001);
+  const boxWidth = Math.max(12, Math.min(22, width / 40));
+  const thickness = (rate) => rate <= 0 ? 0 : Math.max(MIN_BAND, rate * scale);
+  const measuredTopics = topics.map(({ name, partitions }) => {
+    const rate = sum(partitions);
+    const out = sum(reads.filter(({ topic }) => topic === name).map((read) => read.rate));
+    return { id: name, rate, height: Math.max(MIN_BOX, rate * scale, out * scale, partitions.length * 4) };
+  });
+  const topicBoxes = stacked(measuredTopics, width * 0.46, boxWidth);
+  const measuredGroups = groups.map(({ groupId, reads }) => {
+    const rate = sum(reads.map((read) => read.rate));
+    return { id: groupId, rate, height: Math.max(MIN_BOX, rate * scale) };
+  });
+  const groupBoxes = stacked(measuredGroups, width - boxWidth, boxWidth);
+  const height = Math.max(bottomOf(topicBoxes), bottomOf(groupBoxes), MIN_BOX * 2);
+  const sourceHeight = Math.max(MIN_BOX, inflow * scale);
+  const producers = {
+    id: "producers",
+    x: 0,
+    y: (height - sourceHeight) / 2,
+    width: boxWidth,
+    height: sourceHeight,
+    rate: inflow
+  };
+  return {
+    height,
+    producers,
+    topics: topicBoxes.map((box, index) => ({
+      ...box,
+      partitions: partitionsOf(box, topics[index].partitions)
+    })),
+    groups: groupBoxes,
+    bands: bandsOf(producers, topicBoxes, groupBoxes, groups, thickness)
+  };
+}
+function stacked(sizes, x, width) {
+  let y = GAP;
+  return sizes.map((size) => {
+    const box = { ...size, x, y, width };
+    y += size.height + GAP + 16;
+    return box;
+  });
+}
+function bottomOf(boxes) {
+  const last = boxes.at(-1);
+  return last === undefined ? 0 : last.y + last.height + GAP;
+}
+function partitionsOf(box, rates) {
+  const height = box.height / Math.max(1, rates.length);
+  return rates.map((rate, index) => ({
+    id: \`\${box.id}/\${index}\`,
+    index,
+    x: box.x,
+    y: box.y + index * height,
+    width: box.width,
+    height: Math.max(1, height - 1),
+    rate
+  }));
+}
+function bandsOf(producers, topics, boxes, groups, thickness) {
+  const bands = [];
+  const sources = new Slots(producers);
+  const leaving = new Map(topics.map((box) => [box.id, new Slots(box)]));
+  for (const box of topics) {
+    const size = thickness(box.rate);
+    const middle = box.y + box.height / 2;
+    bands.push({
+      id: \`>\${box.id}\`,
+      rate: box.rate,
+      thickness: size,
+      from: { x: producers.x + producers.width, y: sources.take(size) },
+      to: { x: box.x, y: middle }
+    });
+  }
+  for (const [index, { groupId, reads }] of groups.entries()) {
+    const box = boxes[index];
+    const arriving = new Slots(box);
+    for (const { topic, rate } of reads) {
+      const source = topics.find(({ id }) => id === topic);
+      if (source === undefined)
+        continue;
+      const size = thickness(rate);
+      bands.push({
+        id: \`\${topic}>\${groupId}\`,
+        rate,
+        thickness: size,
+        from: { x: source.x + source.width, y: leaving.get(topic).take(size) },
+        to: { x: box.x, y: arriving.take(size) }
+      });
+    }
+  }
+  return bands;
+}
+
+class Slots {
+  #next;
+  #end;
+  constructor({ y, height }) {
+    this.#next = y;
+    this.#end = y + height;
+  }
+  take(size) {
+    const room = Math.max(size, 4);
+    const middle = Math.min(this.#next + room / 2, this.#end - Math.min(room, 4) / 2);
+    this.#next += room;
+    return middle;
+  }
+}
+
+function FirstRecord() {
+  const broker = brokerViews.value.find(({ isServingPage }) => isServingPage) ?? brokerViews.value[0];
+  const address = broker === undefined ? "127.0.0.1:9092" : \`\${broker.host}:\${broker.port}\`;
+  const option = address === "127.0.0.1:9092" ? "" : \` --bootstrap \${address}\`;
+  return /* @__PURE__ */ jsx(Panel, {
+    children: /* @__PURE__ */ jsxs(Empty, {
+      title: "Send the first record",
+      children: [
+        /* @__PURE__ */ jsx("p", {
+          children: "Nothing has been written yet. Topics come into being when something is produced to them; these two lines create one and read it:"
+        }),
+        /* @__PURE__ */ jsx("pre", {
+          children: \`echo '{"hello":"world"}' | sluice produce greetings\${option}
+sluice consume greetings --from start\${option}\`
+        }),
+        /* @__PURE__ */ jsxs("p", {
+          class: "quiet",
+          children: [
+            "Any Kafka client works: its bootstrap server is ",
+            /* @__PURE__ */ jsx("code", {
+              children: address
+            }),
+            ".",
+            " ",
+            /* @__PURE__ */ jsx("a", {
+              href: "#/topics",
+              children: "Create a topic here"
+            }),
+            " to choose partitions and replicas yourself."
+          ]
+        })
+      ]
+    })
+  });
+}
+
+var MAX_TOPICS2 = 10;
+var MAX_GROUPS = 10;
+var NARROW = 560;
+function busiest(topics) {
+  return topics.filter(({ isInternal }) => !isInternal).sort((a, b) => latestRate(\`in:\${b.name}\`) - latestRate(\`in:\${a.name}\`)).slice(0, MAX_TOPICS2).sort((a, b) => a.name < b.name ? -1 : 1);
+}
+function Band({ band: { rate: now, thickness, from, to } }) {
+  const bend = (to.x - from.x) / 2;
+  const d = \`M\${from.x} \${from.y}C\${from.x + bend} \${from.y} \${to.x - bend} \${to.y} \${to.x} \${to.y}\`;
+  if (now <= 0)
+    return /* @__PURE__ */ jsx("path", {
+      class: "band idle",
+      d,
+      "stroke-width": "1.5"
+    });
+  return /* @__PURE__ */ jsxs("g", {
+    children: [
+      /* @__PURE__ */ jsx("path", {
+        class: "band",
+        d,
+        "stroke-width": thickness
+      }),
+      /* @__PURE__ */ jsx("path", {
+        class: \`drops \${now > 100 ? "fast" : ""}\`,
+        d,
+        "stroke-width": Math.min(thickness, 3)
+      })
+    ]
+  });
+}
+function Label({ box, text, note, end }) {
+  return /* @__PURE__ */ jsxs("text", {
+    x: end ? box.x + box.width : box.x,
+    y: box.y - 6,
+    "text-anchor": end ? "end" : "start",
+    children: [
+      /* @__PURE__ */ jsx("tspan", {
+        class: "flow-name",
+        children: text
+      }),
+      note !== null && /* @__PURE__ */ jsx("tspan", {
+        class: "flow-rate",
+        dx: "7",
+        children: note
+      })
+    ]
+  });
+}
+function TopicBox({ box, isNarrow }) {
+  const most = Math.max(0.000000001, ...box.partitions.map((one) => one.rate));
+  return /* @__PURE__ */ jsxs("g", {
+    class: "flow-topic",
+    onClick: () => goTo(["topics", box.id]),
+    children: [
+      box.partitions.map(({ index, x, y, width, height, rate: now }) => /* @__PURE__ */ jsx("rect", {
+        x,
+        y,
+        width,
+        height,
+        rx: "2",
+        opacity: 0.35 + 0.65 * now / most,
+        children: /* @__PURE__ */ jsx("title", {
+          children: \`\${box.id}-\${index}: \${rate(now)}\`
+        })
+      }, index)),
+      /* @__PURE__ */ jsx(Label, {
+        box,
+        text: shortened(box.id, isNarrow),
+        note: isNarrow ? null : rate(box.rate)
+      })
+    ]
+  });
+}
+function placeOf(read, topics) {
+  const places = read.map((name) => topics.findIndex((topic) => topic.name === name)).filter((place) => place >= 0);
+  return places.length === 0 ? -1 : places.reduce((sum, place) => sum + place, 0) / places.length;
+}
+function shortened(name, isNarrow) {
+  const room = isNarrow ? 14 : 28;
+  return name.length > room ? \`\${name.slice(0, room - 1)}…\` : name;
+}
+function Picture({ width }) {
+  const topics = busiest(topicViews.value);
+  const groups = groupViews.value.map((group) => ({ ...group, place: placeOf(group.topics, topics) })).filter(({ place }) => place >= 0).sort((a, b) => a.place - b.place).slice(0, MAX_GROUPS);
+  const picture = flowLayout(topics.map(({ name, partitions }) => ({
+    name,
+    partitions: partitions.map(({ index }) => latestRate(\`in:\${name}/\${index}\`))
+  })), groups.map(({ groupId, topics: read }) => ({
+    groupId,
+    reads: read.map((topic) => ({ topic, rate: latestRate(\`out:\${topic}>\${groupId}\`) }))
+  })), width);
+  const { producers, height } = picture;
+  const isNarrow = width < NARROW;
+  return /* @__PURE__ */ jsxs("svg", {
+    class: "flow",
+    width,
+    height: height + 8,
+    viewBox: \`0 0 \${width} \${height + 8}\`,
+    role: "img",
+    "aria-label": "Flow of records; the table below has the same data",
+    children: [
+      picture.bands.map((band) => /* @__PURE__ */ jsx(Band, {
+        band
+      }, band.id)),
+      /* @__PURE__ */ jsx("rect", {
+        class: "flow-producers",
+        x: producers.x,
+        y: producers.y,
+        width: producers.width,
+        height: producers.height,
+        rx: "4"
+      }),
+      /* @__PURE__ */ jsx(Label, {
+        box: producers,
+        text: "Producers",
+        note: isNarrow ? null : rate(producers.rate)
+      }),
+      picture.topics.map((box) => /* @__PURE__ */ jsx(TopicBox, {
+        box,
+        isNarrow
+      }, box.id)),
+      picture.groups.map((box, index) => /* @__PURE__ */ jsxs("g", {
+        class: "flow-group",
+        onClick: () => goTo(["groups", box.id]),
+        children: [
+          /* @__PURE__ */ jsx("rect", {
+            x: box.x,
+            y: box.y,
+            width: box.width,
+            height: box.height,
+            rx: "4"
+          }),
+          /* @__PURE__ */ jsx(Label, {
+            box,
+            text: shortened(box.id, isNarrow),
+            note: isNarrow ? null : \`lag \${compact(groups[index].lag)}\`,
+            end: true
+          })
+        ]
+      }, box.id))
+    ]
+  });
+}
+function Words() {
+  const topics = busiest(topicViews.value);
+  return /* @__PURE__ */ jsx("ul", {
+    class: "flow-words",
+    children: topics.map(({ name, partitions }) => {
+      const readers = groupViews.value.filter((group) => group.topics.includes(name));
+      return /* @__PURE__ */ jsxs("li", {
+        children: [
+          /* @__PURE__ */ jsx("a", {
+            href: \`#/topics/\${encodeURIComponent(name)}\`,
+            children: name
+          }),
+          ": ",
+          rate(latestRate(\`in:\${name}\`)),
+          " into",
+          " ",
+          plural(partitions.length, "partition"),
+          "; ",
+          readers.length === 0 ? /* @__PURE__ */ jsx("span", {
+            class: "quiet",
+            children: "no group reads it"
+          }) : readers.map(({ groupId, members }) => \`\${groupId} takes \${rate(latestRate(\`out:\${name}>\${groupId}\`))} with \${plural(members.length, "member")}\`).join("; ")
+        ]
+      }, name);
+    })
+  });
+}
+function Flow() {
+  beat.value;
+  const place = useRef(null);
+  const width = useSignal(0);
+  useEffect(() => {
+    const measure = () => width.value = place.current?.clientWidth ?? 0;
+    measure();
+    const observer = new ResizeObserver(measure);
+    observer.observe(place.current);
+    return () => observer.disconnect();
+  }, []);
+  const isEmpty = layout.value !== null && topicViews.value.every(({ isInternal }) => isInternal);
+  return /* @__PURE__ */ jsxs(Fragment, {
+    children: [
+      /* @__PURE__ */ jsx(PageHead, {
+        title: "Flow",
+        lead: "The width of a band shows records per second. Groups move on when they commit."
+      }),
+      /* @__PURE__ */ jsxs("div", {
+        class: "stack",
+        children: [
+          isEmpty && /* @__PURE__ */ jsx(FirstRecord, {}),
+          /* @__PURE__ */ jsx(Panel, {
+            children: /* @__PURE__ */ jsx("div", {
+              ref: place,
+              class: "flow-place",
+              children: width.value > 0 && !isEmpty && /* @__PURE__ */ jsx(Picture, {
+                width: width.value
+              })
+            })
+          }),
+          !isEmpty && /* @__PURE__ */ jsx(Panel, {
+            title: "As a table",
+            children: /* @__PURE__ */ jsx(Words, {})
+          })
+        ]
+      })
+    ]
+  });
+}
+
+
+var LEAST_S = 45;
+var spans = [[60, "1 h"], [15, "15 min"], [3, "3 min"]];
+var LONGEST = spans[0][0];
+function shownMinutes() {
+  const said = Number(route.value.query.get("last"));
+  return spans.find(([minutes]) => minutes === said)?.[0] ?? LONGEST;
+}
+function SpanChoice() {
+  const shown = shownMinutes();
+  return /* @__PURE__ */ jsx("div", {
+    class: "spans",
+    role: "group",
+    "aria-label": "Time range of charts",
+    children: spans.map(([minutes, label]) => /* @__PURE__ */ jsx("button", {
+      type: "button",
+      "aria-pressed": minutes === shown,
+      onClick: () => noteInAddress({ last: minutes === LONGEST ? null : String(minutes) }),
+      children: label
+    }, minutes))
+  });
+}
+var stepSizes = {
+  binary: Array.from({ length: 48 }, (_, power) => 2 ** power),
+  whole: Array.from({ length: 12 }, (_, power) => [1, 2, 5].map((step) => step * 10 ** power)).flat()
+};
+function Legend({ lines, format, pointed }) {
+  beat.value;
+  const at = pointed.value;
+  const seconds = at === null ? undefined : history.times[at];
+  return /* @__PURE__ */ jsxs("div", {
+    class: "legend",
+    children: [
+      lines.map(({ series, label, colour }) => /* @__PURE__ */ jsxs("span", {
+        children: [
+          /* @__PURE__ */ jsx("i", {
+            style: { background: \`var(\${colour})\` }
+          }),
+          label,
+          " ",
+          /* @__PURE__ */ jsx("b", {
+            children: format(at === null ? history.latest(series) : history.series(series)[at])
+          })
+        ]
+      }, series)),
+      seconds !== undefined && /* @__PURE__ */ jsxs("span", {
+        children: [
+          "at ",
+          clockOf(seconds)
+        ]
+      })
+    ]
+  });
+}
+function Chart({ title, lines, format, height = 150, filled = true, steps = "any" }) {
+  const place = useRef(null);
+  const drawn = useRef(null);
+  const pointed = useSignal(null);
+  const shape = lines.map(({ series }) => series).join("|");
+  useEffect(() => {
+    const element = place.current;
+    const make = () => {
+      drawn.current?.plot.destroy();
+      const plot = new uPlot(options({ lines, format, height, filled, steps, element, pointed }), dataOf(lines), element);
+      drawn.current = { plot, lines };
+    };
+    const stopColours = colours.subscribe(make);
+    const observer = new ResizeObserver(() => {
+      if (element.clientWidth > 0)
+        drawn.current?.plot.setSize({ width: element.clientWidth, height });
+    });
+    observer.observe(element);
+    return () => {
+      observer.disconnect();
+      stopColours();
+      drawn.current?.plot.destroy();
+      drawn.current = null;
+    };
+  }, [shape, height]);
+  useSignalEffect(() => {
+    beat.value;
+    const nowS = history.times.at(-1) ?? 0;
+    if (drawn.current === null)
+      return;
+    const { plot, lines: known } = drawn.current;
+    plot.batch(() => {
+      plot.setData(dataOf(known), false);
+      plot.setScale("x", { min: nowS - windowS(nowS), max: nowS });
+    });
+  });
+  return /* @__PURE__ */ jsxs("figure", {
+    children: [
+      /* @__PURE__ */ jsx(Legend, {
+        lines,
+        format,
+        pointed
+      }),
+      /* @__PURE__ */ jsx("div", {
+        class: "chart",
+        ref: place,
+        role: "img",
+        "aria-label": \`\${title}: the last \${duration(shownMinutes() * 60000)}\`
+      })
+    ]
+  });
+}
+function windowS(nowS) {
+  const known = nowS - (history.times[0] ?? nowS);
+  return Math.min(shownMinutes() * 60, Math.max(LEAST_S, known));
+}
+function dataOf(lines) {
+  return [history.times, ...lines.map(({ series }) => [...history.series(series)])];
+}
+function options({ lines, format, height, filled, steps, element, pointed }) {
+  return {
+    width: Math.max(element.clientWidth, 120),
+    height,
+    cursor: { y: false, points: { show: false }, drag: { x: false, y: false } },
+    hooks: {
+      setCursor: [({ cursor: { left = -1, idx } }) => {
+        pointed.value = left < 0 ? null : idx ?? null;
+      }]
+    },
+    legend: { show: false },
+    scales: { x: { time: true }, y: { range: (_plot, _min, max) => [0, max > 0 ? max * 1.15 : 1] } },
+    axes: axes(format, steps ?? "any"),
+    series: [
+      {},
+      ...lines.map(({ label, colour: name }, index) => ({
+        label,
+        stroke: colour(name),
+        width: 1.8,
+        points: { show: false },
+        ...filled && index === 0 ? { fill: \`\${colour(name)}26\` } : {}
+      }))
+    ]
+  };
+}
+function axes(format, steps) {
+  const both = { stroke: colour("--ink-2"), ticks: { show: false }, font: "12px system-ui, sans-serif" };
+  return [
+    {
+      ...both,
+      grid: { show: false },
+      size: 26,
+      space: 90,
+      values: (_plot, splits) => splits.map(clockOf)
+    },
+    {
+      ...both,
+      grid: { stroke: colour("--line"), width: 1 },
+      size: 62,
+      space: 30,
+      ...steps === "any" ? {} : { incrs: stepSizes[steps] },
+      values: (_plot, splits) => splits.map((value) => format(value))
+    }
+  ];
+}
+function clockOf(seconds) {
+  return clock(new Date(seconds * 1000));
+}
+
+
+function messageOf(error) {
+  return error instanceof Error ? error.message : String(error);
+}
+
+function FormDialog({ title, action, danger, ready = true, wide, onSubmit, onClose, children }) {
+  const element = useRef(null);
+  useEffect(() => {
+    const opener = document.activeElement;
+    element.current?.showModal();
+    return () => opener?.isConnected && opener.focus();
+  }, []);
+  const busy = useSignal(false);
+  const problem = useSignal(null);
+  const submit = async (event) => {
+    event.preventDefault();
+    if (busy.value || !ready)
+      return;
+    busy.value = true;
+    problem.value = null;
+    try {
+      if (await onSubmit() !== "stay")
+        onClose();
+    } catch (error) {
+      problem.value = messageOf(error);
+    } finally {
+      busy.value = false;
+    }
+  };
+  return /* @__PURE__ */ jsx("dialog", {
+    ref: element,
+    class: wide ? "wide" : "",
+    "aria-label": title,
+    onClose,
+    children: /* @__PURE__ */ jsxs("form", {
+      onSubmit: (event) => void submit(event),
+      children: [
+        /* @__PURE__ */ jsx("h2", {
+          children: title
+        }),
+        children,
+        problem.value !== null && /* @__PURE__ */ jsx(Note, {
+          tone: "bad",
+          children: problem.value
+        }),
+        /* @__PURE__ */ jsxs("div", {
+          class: "actions",
+          children: [
+            /* @__PURE__ */ jsx("button", {
+              type: "button",
+              class: "button",
+              onClick: onClose,
+              children: "Cancel"
+            }),
+            /* @__PURE__ */ jsx("button", {
+              type: "submit",
+              class: \`button main-action \${danger ? "danger" : ""}\`,
+              disabled: !ready || busy.value,
+              children: busy.value ? "Working…" : action
+            })
+          ]
+        })
+      ]
+    })
+  });
+}
+function DeleteDialog({ title, name, address, list, onClose, children }) {
+  const typed = useSignal("");
+  const remove = async () => {
+    await request("DELETE", address);
+    goTo([list]);
+  };
+  return /* @__PURE__ */ jsxs(FormDialog, {
+    title,
+    action: "Delete permanently",
+    danger: true,
+    ready: typed.value === name,
+    onSubmit: remove,
+    onClose,
+    children: [
+      /* @__PURE__ */ jsx("p", {
+        children
+      }),
+      /* @__PURE__ */ jsx(TextField, {
+        label: \`Type \${name} to confirm\`,
+        value: typed
+      })
+    ]
+  });
+}
+
+var ALL = "";
+function Moves({ moves }) {
+  if (moves.length === 0)
+    return /* @__PURE__ */ jsx(Note, {
+      children: "No offset would change."
+    });
+  return /* @__PURE__ */ jsx(ColumnTable, {
+    label: "Changes",
+    rows: moves,
+    keyOf: ({ topic, partition }) => \`\${topic}/\${partition}\`,
+    columns: [
+      { head: "Partition", cell: ({ topic, partition }) => \`\${topic}-\${partition}\` },
+      { head: "Now", class: "number", cell: ({ before }) => count(before) },
+      { head: "Then", class: "number", cell: ({ after }) => count(after) },
+      { head: "Means", cell: meaningOf }
+    ]
+  });
+}
+function meaningOf({ before, after }) {
+  if (before === null)
+    return "a first position";
+  if (after === before)
+    return "no change";
+  return after < before ? \`\${count(before - after)} read again\` : \`\${count(after - before)} skipped\`;
+}
+var beginnings = [
+  ["earliest", "the oldest record"],
+  ["latest", "the end"],
+  ["offset", "an offset"],
+  ["time", "a time"]
+];
+function TargetFields({ target: { to, offset, time, topic }, topics }) {
+  const places = [[ALL, \`all \${plural(topics.length, "topic")}\`], ...topics.map((one) => [one, one])];
+  return /* @__PURE__ */ jsxs(Fragment, {
+    children: [
+      /* @__PURE__ */ jsx(Choice, {
+        label: "To",
+        value: to,
+        class: "grow",
+        options: beginnings
+      }),
+      to.value === "offset" && /* @__PURE__ */ jsx(TextField, {
+        label: "Offset",
+        type: "number",
+        min: 0,
+        value: offset,
+        class: "grow"
+      }),
+      to.value === "time" && /* @__PURE__ */ jsx(TextField, {
+        label: "Time",
+        type: "datetime-local",
+        value: time,
+        class: "grow"
+      }),
+      /* @__PURE__ */ jsx(Choice, {
+        label: "Topic",
+        value: topic,
+        class: "grow",
+        options: places
+      })
+    ]
+  });
+}
+function positionOf({ to, offset, time }) {
+  if (to.value === "offset")
+    return offset.value;
+  return to.value === "time" ? \`@\${new Date(time.value).getTime()}\` : to.value;
+}
+async function move(groupId, target, dryRun) {
+  const { value: topic } = target.topic;
+  const answer = await request("POST", \`\${path("consumer-groups", groupId)}/reset\`, { to: positionOf(target), dryRun, ...topic === ALL ? {} : { topics: [{ topic }] } });
+  return answer.moves;
+}
+function ResetGroup({ group: { groupId, topics }, onClose }) {
+  const target = {
+    to: useSignal("earliest"),
+    offset: useSignal("0"),
+    time: useSignal(""),
+    topic: useSignal(ALL)
+  };
+  const typed = useSignal("");
+  const moves = useSignal(null);
+  const problem = useSignal(null);
+  const isWhole = target.to.value !== "time" || target.time.value !== "";
+  const preview = async () => {
+    problem.value = moves.value = null;
+    try {
+      moves.value = await move(groupId, target, true);
+    } catch (error) {
+      problem.value = messageOf(error);
+    }
+  };
+  return /* @__PURE__ */ jsxs(FormDialog, {
+    title: \`Move the positions of \${groupId}\`,
+    action: "Move",
+    danger: true,
+    wide: true,
+    ready: typed.value === groupId && isWhole,
+    onSubmit: async () => void await move(groupId, target, false),
+    onClose,
+    children: [
+      /* @__PURE__ */ jsx("p", {
+        children: "The next member begins where you say: records before that are skipped, records after it are read again."
+      }),
+      /* @__PURE__ */ jsxs("div", {
+        class: "row end",
+        children: [
+          /* @__PURE__ */ jsx(TargetFields, {
+            target,
+            topics
+          }),
+          /* @__PURE__ */ jsx("button", {
+            type: "button",
+            class: "button",
+            disabled: !isWhole,
+            onClick: () => void preview(),
+            children: "Show what would move"
+          })
+        ]
+      }),
+      problem.value !== null && /* @__PURE__ */ jsx(Note, {
+        tone: "bad",
+        children: problem.value
+      }),
+      moves.value !== null && /* @__PURE__ */ jsx(Moves, {
+        moves: moves.value
+      }),
+      /* @__PURE__ */ jsx(TextField, {
+        label: \`Type \${groupId} to confirm\`,
+        value: typed
+      })
+    ]
+  });
+}
+function DeleteGroup({ group: { groupId }, onClose }) {
+  return /* @__PURE__ */ jsx(DeleteDialog, {
+    title: "Delete this group",
+    name: groupId,
+    address: path("consumer-groups", groupId),
+    list: "groups",
+    onClose,
+    children: "Its committed offsets are deleted: consumers that return start as if they had never read anything."
+  });
+}
+
+var CHANGELOG = /^-(.+)-changelog$/;
+function storesOf(groupId, topics, groupIds) {
+  const longer = groupIds.filter((other) => other.startsWith(\`\${groupId}-\`));
+  return topics.flatMap((changelog) => {
+    if (!changelog.name.startsWith(groupId))
+      return [];
+    if (longer.some((other) => changelog.name.startsWith(\`\${other}-\`)))
+      return [];
+    const name = CHANGELOG.exec(changelog.name.slice(groupId.length))?.[1];
+    return name === undefined ? [] : { name, changelog };
+  });
+}
+function GroupStores({ groupId }) {
+  const stores = storesOf(groupId, topicViews.value, groupViews.value.map((group) => group.groupId));
+  if (stores.length === 0)
+    return null;
+  return /* @__PURE__ */ jsx(Panel, {
+    title: "Stores",
+    flush: true,
+    children: /* @__PURE__ */ jsx(ColumnTable, {
+      label: "Stores",
+      rows: stores,
+      keyOf: ({ name }) => name,
+      columns: [
+        {
+          head: "Store",
+          cell: ({ name, changelog }) => /* @__PURE__ */ jsx("a", {
+            href: hrefOf(["topics", changelog.name]),
+            children: name
+          })
+        },
+        {
+          head: "Changes",
+          class: "number",
+          cell: ({ changelog }) => rate(latestRate(\`in:\${changelog.name}\`))
+        },
+        { head: "Changelog", class: "number", cell: ({ changelog }) => bytes(changelog.sizeBytes) },
+        { head: "Partitions", class: "number", cell: ({ changelog }) => changelog.partitions.length }
+      ]
+    })
+  });
+}
+
+function useAnswer(address, { everyMs, after } = {}) {
+  const answer = useSignal(null);
+  const problem = useSignal(null);
+  const asked = useSignal(0);
+  useEffect(() => {
+    if (address === null)
+      return;
+    const stop = new AbortController;
+    const ask = async () => {
+      try {
+        answer.value = await request("GET", address, undefined, stop.signal);
+        problem.value = null;
+      } catch (error) {
+        if (!stop.signal.aborted)
+          problem.value = messageOf(error);
+      }
+    };
+    ask();
+    const timer = everyMs === undefined ? undefined : setInterval(ask, everyMs);
+    return () => {
+      stop.abort();
+      clearInterval(timer);
+    };
+  }, [address, everyMs, after, asked.value]);
+  return { answer: answer.value, problem: problem.value, askAgain: () => asked.value++ };
+}
+
+var ASSIGNORS = "sluice-stream-";
+function GroupTopology({ group: { groupId, assignor } }) {
+  const address = assignor.startsWith(ASSIGNORS) ? path("consumer-groups", groupId) : null;
+  const topology = useAnswer(address).answer?.topology;
+  if (!topology)
+    return null;
+  return /* @__PURE__ */ jsx(Panel, {
+    title: "Topology",
+    children: /* @__PURE__ */ jsx("pre", {
+      children: topology
+    })
+  });
+}
+
+var TOPIC = "__sluice_streams";
+var REFRESH_MS = 5000;
+var REPORTS = "10000";
+var tones = { running: "good", failing: "bad" };
+var query = new URLSearchParams({ key: "instance/", from: \`-\${REPORTS}\`, limit: REPORTS });
+var ADDRESS = \`\${path("topics", TOPIC, "records")}?\${query}\`;
+function reportIn(value) {
+  try {
+    return JSON.parse(value ?? "null");
+  } catch {
+    return null;
+  }
+}
+function Programs({ only }) {
+  const isThere = topicShapes.value.some(({ name }) => name === TOPIC);
+  const { answer } = useAnswer(isThere ? ADDRESS : null, {
+    everyMs: REFRESH_MS
+  });
+  const alive = new Set(brokerViews.value.filter(({ isFenced }) => !isFenced).map(({ id }) => String(id)));
+  const newest = new Map(answer?.records.map(({ key, value }) => [key, value]));
+  const rows = [...newest].flatMap(([key, value]) => {
+    const [, program = "", broker = ""] = key.split("/");
+    const report = alive.has(broker) && (only ?? program) === program ? reportIn(value) : null;
+    return report === null ? [] : [{ key, program, broker, ...report }];
+  }).sort((a, b) => a.key < b.key ? -1 : 1);
+  if (rows.length === 0)
+    return null;
+  return /* @__PURE__ */ jsx(Panel, {
+    title: "Programs on brokers",
+    flush: true,
+    children: /* @__PURE__ */ jsx(ColumnTable, {
+      label: "Programs on brokers",
+      rows,
+      keyOf: ({ key }) => key,
+      columns: [
+        { head: "Program", cell: ({ program }) => /* @__PURE__ */ jsx("a", {
+          href: hrefOf(["groups", program]),
+          children: program
+        }) },
+        { head: "Broker", class: "number", cell: ({ broker }) => broker },
+        { head: "State", cell: ({ state }) => /* @__PURE__ */ jsx(Chip, {
+          tone: tones[state] ?? "warn",
+          children: state
+        }) },
+        { head: "Tasks", cell: ({ tasks }) => tasks.join(", ") },
+        { head: "Last error", class: "wrap", cell: ({ reason, lastError }) => reason ?? lastError ?? "" }
+      ]
+    })
+  });
+}
+
+var tones2 = { Stable: "good", Empty: "plain", Dead: "bad" };
+function GroupState({ state }) {
+  return /* @__PURE__ */ jsx(Chip, {
+    tone: tones2[state] ?? "warn",
+    children: state.replace(/(?<=[a-z])(?=[A-Z])/g, " ")
+  });
+}
+var columns = [
+  {
+    id: "name",
+    head: "Group",
+    value: ({ groupId }) => groupId,
+    cell: ({ groupId }) => /* @__PURE__ */ jsx("a", {
+      href: hrefOf(["groups", groupId]),
+      children: groupId
+    })
+  },
+  { id: "lag", head: "Lag", class: "number", value: ({ lag }) => lag, cell: ({ lag }) => count(lag) },
+  { id: "state", head: "State", value: ({ state }) => state, cell: GroupState },
+  { id: "members", head: "Members", class: "number", value: ({ members }) => members.length },
+  { id: "topics", head: "Topics", class: "number", value: ({ topics }) => topics.length },
+  {
+    id: "out",
+    head: "Consumes",
+    class: "number",
+    value: ({ groupId }) => latestRate(\`out:\${groupId}\`),
+    cell: ({ groupId }) => rate(latestRate(\`out:\${groupId}\`))
+  },
+  { id: "coordinator", head: "Coordinator", class: "number", value: ({ coordinator }) => coordinator }
+];
+function Groups() {
+  beat.value;
+  const filter = useAddress("find");
+  const all = groupViews.value;
+  const shown = all.filter(({ groupId }) => groupId.toLowerCase().includes(filter.value.toLowerCase()));
+  return /* @__PURE__ */ jsxs(Fragment, {
+    children: [
+      /* @__PURE__ */ jsx(PageHead, {
+        title: "Groups",
+        lead: \`\${plural(all.length, "group")}. Lag is how many records a group still has to read.\`
+      }),
+      /* @__PURE__ */ jsxs("div", {
+        class: "stack",
+        children: [
+          all.length > 0 && /* @__PURE__ */ jsx(TextField, {
+            label: "Find",
+            type: "search",
+            value: filter,
+            placeholder: "part of a name"
+          }),
+          /* @__PURE__ */ jsx(Panel, {
+            flush: true,
+            children: all.length === 0 ? /* @__PURE__ */ jsxs(Empty, {
+              title: groups.value === null ? "Loading" : "No groups yet",
+              children: [
+                /* @__PURE__ */ jsx("p", {
+                  children: "Consumers of one group share the partitions of a topic. This one would begin with the first record:"
+                }),
+                /* @__PURE__ */ jsx("pre", {
+                  children: "sluice consume greetings --group my-group --from start"
+                })
+              ]
+            }) : shown.length === 0 ? /* @__PURE__ */ jsx(Empty, {
+              title: "No group matches"
+            }) : /* @__PURE__ */ jsx(SortedTable, {
+              label: "Groups",
+              rows: shown,
+              keyOf: ({ groupId }) => groupId,
+              columns,
+              order: "-lag"
+            })
+          }),
+          /* @__PURE__ */ jsx(Programs, {})
+        ]
+      })
+    ]
+  });
+}
+
+function ownerOf(group, topic, partition) {
+  const owner = group.members.find(({ assigned }) => assigned.some((one) => one.topic === topic && one.partitions.includes(partition)));
+  return owner?.clientId ?? UNKNOWN;
+}
+function Positions({ group }) {
+  const ends = endsOfGroups.value;
+  const rows = group.committed.toSorted((a, b) => a.topic === b.topic ? a.partition - b.partition : a.topic < b.topic ? -1 : 1).map((place) => {
+    const end = ends.get(\`\${place.topic}/\${place.partition}\`) ?? -1;
+    return { ...place, end, lag: end < 0 ? null : Math.max(0, end - place.offset) };
+  });
+  if (rows.length === 0) {
+    return /* @__PURE__ */ jsx(Empty, {
+      title: "No committed offsets yet",
+      children: /* @__PURE__ */ jsx("p", {
+        class: "quiet",
+        children: "The group has not committed anything."
+      })
+    });
+  }
+  return /* @__PURE__ */ jsx(ColumnTable, {
+    label: "Positions",
+    rows,
+    keyOf: ({ topic, partition }) => \`\${topic}/\${partition}\`,
+    columns: [
+      { head: "Topic", cell: ({ topic }) => /* @__PURE__ */ jsx("a", {
+        href: hrefOf(["topics", topic]),
+        children: topic
+      }) },
+      { head: "Partition", class: "number", cell: ({ partition }) => partition },
+      { head: "Lag", class: "number", cell: ({ lag }) => count(lag) },
+      {
+        head: "Behind by",
+        class: "number",
+        cell: ({ topic, partition, offset, lag }) => {
+          if (lag === 0)
+            return "";
+          const ageMs = history.ageOf(topic, partition, offset);
+          return ageMs === null ? "longer than seen" : duration(ageMs);
+        }
+      },
+      { head: "Position", class: "number", cell: ({ offset }) => count(offset) },
+      { head: "End", class: "number", cell: ({ end }) => count(end) },
+      { head: "Member", cell: ({ topic, partition }) => ownerOf(group, topic, partition) }
+    ]
+  });
+}
+function Members({ group: { members } }) {
+  if (members.length === 0) {
+    return /* @__PURE__ */ jsx(Empty, {
+      title: "No members",
+      children: /* @__PURE__ */ jsx("p", {
+        class: "quiet",
+        children: "Its positions are kept; the next member goes on from there. They can be moved now."
+      })
+    });
+  }
+  return /* @__PURE__ */ jsx(ColumnTable, {
+    label: "Members",
+    rows: members,
+    keyOf: ({ memberId }) => memberId,
+    columns: [
+      { head: "Client", cell: ({ clientId }) => clientId },
+      { head: "Host", cell: ({ host }) => host },
+      {
+        head: "Partitions",
+        cell: ({ assigned }) => assigned.length === 0 ? "none" : assigned.map(({ topic, partitions }) => /* @__PURE__ */ jsxs("div", {
+          children: [
+            topic,
+            ": ",
+            partitions.join(", ")
+          ]
+        }, topic))
+      },
+      { head: "Member id", class: "wrap", cell: ({ memberId }) => /* @__PURE__ */ jsx("code", {
+        class: "small",
+        children: memberId
+      }) }
+    ]
+  });
+}
+function GroupBody({ group }) {
+  const { groupId, lag, members, assignor, coordinator } = group;
+  return /* @__PURE__ */ jsxs("div", {
+    class: "stack",
+    children: [
+      /* @__PURE__ */ jsx(Figures, {
+        items: [
+          { label: "Lag", value: compact(lag), unit: "records" },
+          { label: "Consumes", value: rate(latestRate(\`out:\${groupId}\`)) },
+          { label: "Members", value: members.length },
+          { label: "Assignor", value: assignor === "" ? UNKNOWN : assignor, tone: "words" },
+          { label: "Coordinator", value: \`Broker \${coordinator}\` }
+        ]
+      }),
+      /* @__PURE__ */ jsx(Panel, {
+        title: "Lag over all partitions",
+        aside: /* @__PURE__ */ jsx(SpanChoice, {}),
+        children: /* @__PURE__ */ jsx(Chart, {
+          title: \`Lag of \${groupId}\`,
+          format: (value) => compact(value),
+          steps: "whole",
+          lines: [{ series: \`lag:\${groupId}\`, label: "Lag", colour: "--water-2" }]
+        })
+      }),
+      /* @__PURE__ */ jsx(Programs, {
+        only: groupId
+      }),
+      /* @__PURE__ */ jsx(GroupStores, {
+        groupId
+      }),
+      /* @__PURE__ */ jsx(GroupTopology, {
+        group
+      }),
+      /* @__PURE__ */ jsx(Panel, {
+        title: "Positions",
+        flush: true,
+        children: /* @__PURE__ */ jsx(Positions, {
+          group
+        })
+      }),
+      /* @__PURE__ */ jsx(Panel, {
+        title: "Members",
+        flush: true,
+        children: /* @__PURE__ */ jsx(Members, {
+          group
+        })
+      })
+    ]
+  });
+}
+function Group() {
+  beat.value;
+  const [, groupId = ""] = route.value.path;
+  const dialog = useSignal(null);
+  const group = groupViews.value.find((one) => one.groupId === groupId);
+  const crumb = { label: "Groups", href: "#/groups" };
+  if (group === undefined) {
+    return /* @__PURE__ */ jsxs(Fragment, {
+      children: [
+        /* @__PURE__ */ jsx(PageHead, {
+          title: groupId,
+          crumb
+        }),
+        /* @__PURE__ */ jsxs("div", {
+          class: "stack",
+          children: [
+            /* @__PURE__ */ jsx(Panel, {
+              children: /* @__PURE__ */ jsx(Empty, {
+                title: groups.value === null ? "Loading" : "There is no such group",
+                children: /* @__PURE__ */ jsxs("p", {
+                  class: "quiet",
+                  children: [
+                    "It may have been deleted, or its positions have expired. ",
+                    /* @__PURE__ */ jsx("a", {
+                      href: "#/groups",
+                      children: "All groups"
+                    })
+                  ]
+                })
+              })
+            }),
+            /* @__PURE__ */ jsx(Programs, {
+              only: groupId
+            })
+          ]
+        })
+      ]
+    });
+  }
+  const close = () => dialog.value = null;
+  const isBusy = group.members.length > 0;
+  const lead = /* @__PURE__ */ jsxs("span", {
+    class: "row",
+    children: [
+      /* @__PURE__ */ jsx(GroupState, {
+        state: group.state
+      }),
+      isBusy && /* @__PURE__ */ jsx("span", {
+        class: "small",
+        children: "Its offsets can be reset when it has no members."
+      })
+    ]
+  });
+  return /* @__PURE__ */ jsxs(Fragment, {
+    children: [
+      /* @__PURE__ */ jsxs(PageHead, {
+        title: groupId,
+        crumb,
+        lead,
+        children: [
+          /* @__PURE__ */ jsx("button", {
+            type: "button",
+            class: "button",
+            disabled: isBusy,
+            onClick: () => dialog.value = "reset",
+            children: "Move positions"
+          }),
+          /* @__PURE__ */ jsx("button", {
+            type: "button",
+            class: "button danger",
+            disabled: isBusy,
+            onClick: () => dialog.value = "delete",
+            children: "Delete"
+          })
+        ]
+      }),
+      dialog.value === "reset" && /* @__PURE__ */ jsx(ResetGroup, {
+        group,
+        onClose: close
+      }),
+      dialog.value === "delete" && /* @__PURE__ */ jsx(DeleteGroup, {
+        group,
+        onClose: close
+      }),
+      /* @__PURE__ */ jsx(GroupBody, {
+        group
+      })
+    ]
+  });
+}
+
+var deeds = {
+  stop: {
+    label: "Stop",
+    effect: "It is told to end (SIGTERM). It hands its leaderships over first, so clients hardly notice.",
+    isHarsh: false
+  },
+  start: {
+    label: "Start",
+    effect: "It comes back with the data it had, catches up, and joins the ISRs again.",
+    isHarsh: false
+  },
+  restart: {
+    label: "Restart",
+    effect: "It is stopped in order and started again, as in a rolling upgrade.",
+    isHarsh: false
+  },
+  kill: {
+    label: "Kill",
+    effect: "It dies at once (SIGKILL), as in a power cut. Its partitions have no leader until the controller elects others.",
+    isHarsh: true
+  },
+  isolate: {
+    label: "Isolate",
+    effect: "Nothing passes between it and the other nodes any more, while clients still reach it. The others fence it; what it led is led elsewhere, and writes to it are refused.",
+    isHarsh: true
+  },
+  heal: { label: "Heal", effect: "Its connections to the other nodes work again.", isHarsh: false },
+  fence: {
+    label: "Freeze",
+    effect: "The process stands still (SIGSTOP), as in a very long pause. It sends no heartbeats, so the controller fences it.",
+    isHarsh: true
+  },
+  unfence: {
+    label: "Thaw",
+    effect: "The process goes on. It finds out what it missed and takes part again.",
+    isHarsh: false
+  }
+};
+function Confirm({ node, action, onDone, onClose }) {
+  const { label, effect, isHarsh } = deeds[action];
+  const run = async () => {
+    await request("POST", path("demo", "nodes", node.id, action));
+    onDone();
+  };
+  return /* @__PURE__ */ jsx(FormDialog, {
+    title: \`\${label} node \${node.id}?\`,
+    action: \`\${label} node \${node.id}\`,
+    danger: isHarsh,
+    onSubmit: run,
+    onClose,
+    children: /* @__PURE__ */ jsx("p", {
+      children: effect
+    })
+  });
+}
+function NodeState({ node }) {
+  if (!node.isRunning)
+    return /* @__PURE__ */ jsx(Chip, {
+      tone: "bad",
+      children: "Stopped"
+    });
+  if (node.actions.includes("unfence"))
+    return /* @__PURE__ */ jsx(Chip, {
+      tone: "warn",
+      children: "Frozen"
+    });
+  if (node.isIsolated)
+    return /* @__PURE__ */ jsx(Chip, {
+      tone: "warn",
+      children: "Isolated"
+    });
+  return /* @__PURE__ */ jsx(Chip, {
+    tone: "good",
+    children: "Runs"
+  });
+}
+function Bench({ node, choose }) {
+  const broker = brokerViews.value.find(({ id }) => id === node.id);
+  return /* @__PURE__ */ jsxs("article", {
+    class: "broker",
+    "aria-label": \`Node \${node.id}\`,
+    children: [
+      /* @__PURE__ */ jsxs("div", {
+        class: "row",
+        children: [
+          /* @__PURE__ */ jsxs("h2", {
+            class: "broker-name",
+            children: [
+              "Node ",
+              node.id
+            ]
+          }),
+          broker?.isActiveController && !isStale.value && /* @__PURE__ */ jsx(Chip, {
+            tone: "accent",
+            children: "Active controller"
+          })
+        ]
+      }),
+      /* @__PURE__ */ jsxs("dl", {
+        class: "facts",
+        children: [
+          /* @__PURE__ */ jsx("dt", {
+            children: "Process"
+          }),
+          /* @__PURE__ */ jsx("dd", {
+            children: /* @__PURE__ */ jsx(NodeState, {
+              node
+            })
+          }),
+          /* @__PURE__ */ jsx("dt", {
+            children: "In the cluster"
+          }),
+          /* @__PURE__ */ jsx("dd", {
+            children: broker === undefined || isStale.value ? "not known now" : /* @__PURE__ */ jsx(BrokerState, {
+              broker
+            })
+          }),
+          /* @__PURE__ */ jsx("dt", {
+            children: "Leads"
+          }),
+          /* @__PURE__ */ jsx("dd", {
+            children: isStale.value ? "not known now" : plural(broker?.leaders ?? 0, "partition")
+          })
+        ]
+      }),
+      /* @__PURE__ */ jsx("div", {
+        class: "row",
+        children: node.actions.map((action) => /* @__PURE__ */ jsxs("button", {
+          type: "button",
+          class: \`button compact \${deeds[action].isHarsh ? "danger" : ""}\`,
+          onClick: () => choose(action),
+          children: [
+            deeds[action].label,
+            /* @__PURE__ */ jsxs("span", {
+              class: "hidden",
+              children: [
+                "node ",
+                node.id
+              ]
+            })
+          ]
+        }, action))
+      })
+    ]
+  });
+}
+var REFRESH_MS2 = 1000;
+function Laboratory() {
+  const { answer, problem, askAgain } = useAnswer("/demo/nodes", {
+    everyMs: REFRESH_MS2
+  });
+  const chosen = useSignal(null);
+  return /* @__PURE__ */ jsxs(Fragment, {
+    children: [
+      /* @__PURE__ */ jsx(PageHead, {
+        title: "Failure laboratory",
+        lead: "This cluster is a demo on your machine: break it and watch. Producers and consumers go on all the while."
+      }),
+      chosen.value !== null && /* @__PURE__ */ jsx(Confirm, {
+        ...chosen.value,
+        onDone: askAgain,
+        onClose: () => chosen.value = null
+      }),
+      /* @__PURE__ */ jsxs("div", {
+        class: "stack",
+        children: [
+          problem && /* @__PURE__ */ jsx(Note, {
+            tone: "bad",
+            children: problem
+          }),
+          answer === null ? /* @__PURE__ */ jsx(Panel, {
+            children: /* @__PURE__ */ jsx(Empty, {
+              title: "Loading"
+            })
+          }) : /* @__PURE__ */ jsx("div", {
+            class: "rack-brokers",
+            children: answer.nodes.map((node) => /* @__PURE__ */ jsx(Bench, {
+              node,
+              choose: (action) => chosen.value = { node, action }
+            }, node.id))
+          }),
+          /* @__PURE__ */ jsx(PartitionMap, {})
+        ]
+      })
+    ]
+  });
+}
+
+function Piece({ span }) {
+  if (span.kind === "text")
+    return /* @__PURE__ */ jsx(Fragment, {
+      children: span.text
+    });
+  if (span.kind === "code")
+    return /* @__PURE__ */ jsx("code", {
+      children: span.text
+    });
+  const page = /^([\\w-]+)\\.md(#.*)?$/.exec(span.target)?.[1];
+  if (page !== undefined)
+    return /* @__PURE__ */ jsx("a", {
+      href: hrefOf(["manual", page]),
+      children: span.text
+    });
+  return span.target.startsWith("http") ? /* @__PURE__ */ jsx("a", {
+    href: span.target,
+    children: span.text
+  }) : /* @__PURE__ */ jsx(Fragment, {
+    children: span.text
+  });
+}
+function spansOf(text) {
+  return text.map((span, index) => /* @__PURE__ */ jsx(Piece, {
+    span
+  }, index));
+}
+function blocksOf(blocks) {
+  return blocks.map((block, index) => /* @__PURE__ */ jsx(One, {
+    block
+  }, index));
+}
+function One({ block }) {
+  switch (block.kind) {
+    case "heading":
+      return block.level === 2 ? /* @__PURE__ */ jsx("h2", {
+        children: spansOf(block.text)
+      }) : /* @__PURE__ */ jsx("h3", {
+        children: spansOf(block.text)
+      });
+    case "paragraph":
+      return /* @__PURE__ */ jsx("p", {
+        children: spansOf(block.text)
+      });
+    case "code":
+      return /* @__PURE__ */ jsx("pre", {
+        tabIndex: 0,
+        children: block.text
+      });
+    case "list": {
+      const items = block.items.map((item, index) => /* @__PURE__ */ jsx("li", {
+        children: blocksOf(item)
+      }, index));
+      return block.isNumbered ? /* @__PURE__ */ jsx("ol", {
+        children: items
+      }) : /* @__PURE__ */ jsx("ul", {
+        children: items
+      });
+    }
+    case "table":
+      return /* @__PURE__ */ jsx(Table, {
+        label: block.heads.map(plainText).join(", "),
+        heads: block.heads.map((head, column) => /* @__PURE__ */ jsx("th", {
+          children: spansOf(head)
+        }, column)),
+        children: block.rows.map((row, index) => /* @__PURE__ */ jsx("tr", {
+          children: row.map((cell, column) => /* @__PURE__ */ jsx("td", {
+            children: spansOf(cell)
+          }, column))
+        }, index))
+      });
+  }
+}
+function plainText(text) {
+  return text.map((span) => span.text).join("");
+}
+function Contents() {
+  const { answer: pages, problem } = useAnswer("/dashboard/manual");
+  return /* @__PURE__ */ jsxs(Fragment, {
+    children: [
+      /* @__PURE__ */ jsx(PageHead, {
+        title: "Manual",
+        lead: "The same pages as in a terminal: sluice help PAGE."
+      }),
+      problem && /* @__PURE__ */ jsx(Note, {
+        tone: "bad",
+        children: problem
+      }),
+      pages && /* @__PURE__ */ jsx(Panel, {
+        flush: true,
+        children: /* @__PURE__ */ jsx(Table, {
+          label: "Pages of the manual",
+          children: pages.map(({ name, brief }) => /* @__PURE__ */ jsxs("tr", {
+            children: [
+              /* @__PURE__ */ jsx("td", {
+                children: /* @__PURE__ */ jsx("a", {
+                  href: hrefOf(["manual", name]),
+                  children: name
+                })
+              }),
+              /* @__PURE__ */ jsx("td", {
+                children: brief
+              })
+            ]
+          }, name))
+        })
+      })
+    ]
+  });
+}
+function Page({ name }) {
+  const { answer, problem } = useAnswer(\`/dashboard/manual\${path(name)}\`);
+  if (problem)
+    return /* @__PURE__ */ jsx(Note, {
+      tone: "bad",
+      children: problem
+    });
+  if (answer === null)
+    return null;
+  const [title, ...blocks] = answer;
+  return /* @__PURE__ */ jsxs(Fragment, {
+    children: [
+      /* @__PURE__ */ jsx(PageHead, {
+        title: title?.kind === "heading" ? plainText(title.text) : name,
+        crumb: { label: "Manual", href: hrefOf(["manual"]) }
+      }),
+      /* @__PURE__ */ jsx(Panel, {
+        children: /* @__PURE__ */ jsx("article", {
+          class: "prose",
+          children: blocksOf(blocks)
+        })
+      })
+    ]
+  });
+}
+function Manual() {
+  const name = route.value.path[1];
+  return name === undefined ? /* @__PURE__ */ jsx(Contents, {}) : /* @__PURE__ */ jsx(Page, {
+    name
+  }, name);
+}
+
+var SHOWN = 6;
+function BusyTopics() {
+  beat.value;
+  const topics = topicViews.value.filter(({ isInternal }) => !isInternal).map((topic) => ({ ...topic, now: latestRate(\`in:\${topic.name}\`) })).sort((a, b) => b.now - a.now || b.sizeBytes - a.sizeBytes).slice(0, SHOWN);
+  if (topics.length === 0) {
+    return /* @__PURE__ */ jsx(Empty, {
+      title: "No topics yet",
+      children: /* @__PURE__ */ jsx("p", {
+        class: "quiet",
+        children: "A topic appears when it is created or a client produces to it."
+      })
+    });
+  }
+  const most = Math.max(1, ...topics.map(({ now }) => now));
+  return /* @__PURE__ */ jsx(ColumnTable, {
+    label: "Busiest topics",
+    rows: topics,
+    keyOf: ({ name }) => name,
+    columns: [
+      { head: "Topic", cell: ({ name }) => /* @__PURE__ */ jsx("a", {
+        href: hrefOf(["topics", name]),
+        children: name
+      }) },
+      { head: "Records in", class: "number", cell: ({ now }) => rate(now) },
+      {
+        head: "Share of the busiest",
+        class: "bar-cell",
+        isHeadHidden: true,
+        cell: ({ now }) => /* @__PURE__ */ jsx(Bar, {
+          share: now / most,
+          label: \`\${Math.round(now / most * 100)} % of the busiest\`
+        })
+      },
+      { head: "Size", class: "number", cell: ({ sizeBytes }) => bytes(sizeBytes) }
+    ]
+  });
+}
+
+var SHOWN2 = 8;
+function NodePanel() {
+  beat.value;
+  const local = pulse.value?.local ?? null;
+  if (local === null || local.windowMs === 0) {
+    return /* @__PURE__ */ jsx(Panel, {
+      title: "Requests",
+      children: /* @__PURE__ */ jsx(Empty, {
+        title: "Loading"
+      })
+    });
+  }
+  const { nodeId, apis, process, uptimeMs } = local;
+  const busiest = apis.toSorted((a, b) => b.requestsPerSecond - a.requestsPerSecond).slice(0, SHOWN2);
+  const cost = \`up \${duration(uptimeMs)}, \${Math.round(process.cpuPercent)} % of a core, \` + \`\${bytes(process.residentBytes)} of memory, event loop \${duration(process.maxLoopDelayMs)} late at most\`;
+  return /* @__PURE__ */ jsx(Panel, {
+    title: \`Requests to broker \${nodeId}\`,
+    flush: true,
+    aside: cost,
+    children: /* @__PURE__ */ jsx(ColumnTable, {
+      label: \`Requests to broker \${nodeId}\`,
+      rows: busiest,
+      keyOf: ({ name }) => name,
+      columns: [
+        { head: "API", cell: ({ name }) => name },
+        { head: "Requests", class: "number", cell: (api) => rate(api.requestsPerSecond) },
+        {
+          head: "Errors",
+          class: "number",
+          cell: ({ errorsPerSecond }) => errorsPerSecond > 0 ? rate(errorsPerSecond) : count(0)
+        },
+        { head: "p50", class: "number", cell: ({ p50Ms }) => duration(p50Ms) },
+        { head: "p95", class: "number", cell: ({ p95Ms }) => duration(p95Ms) },
+        { head: "p99", class: "number", cell: ({ p99Ms }) => duration(p99Ms) }
+      ]
+    })
+  });
+}
+
+var SHOWN3 = 10;
+var SHOWN_PLACES = 5;
+function Holds({ holds }) {
+  if (holds.length === 0)
+    return /* @__PURE__ */ jsx("span", {
+      class: "quiet",
+      children: "nobody"
+    });
+  return /* @__PURE__ */ jsxs(Fragment, {
+    children: [
+      holds.slice(0, SHOWN_PLACES).map(({ topic, partition, offset, waiting }) => /* @__PURE__ */ jsxs("div", {
+        children: [
+          /* @__PURE__ */ jsxs("a", {
+            href: hrefOf(["topics", topic]),
+            children: [
+              topic,
+              "-",
+              partition
+            ]
+          }),
+          " at offset ",
+          count(offset),
+          ",",
+          " ",
+          plural(waiting, "record"),
+          " before the end"
+        ]
+      }, \`\${topic}/\${partition}\`)),
+      holds.length > SHOWN_PLACES && /* @__PURE__ */ jsxs("div", {
+        children: [
+          "and ",
+          plural(holds.length - SHOWN_PLACES, "partition"),
+          " more"
+        ]
+      })
+    ]
+  });
+}
+function Name({ transaction: { transactionalId, producerId } }) {
+  if (transactionalId !== null)
+    return /* @__PURE__ */ jsx(Fragment, {
+      children: transactionalId
+    });
+  return /* @__PURE__ */ jsxs(Fragment, {
+    children: [
+      "producer ",
+      producerId,
+      " ",
+      /* @__PURE__ */ jsx(Chip, {
+        tone: "bad",
+        children: "without a coordinator"
+      })
+    ]
+  });
+}
+function OpenTransactions({ topic }) {
+  const nowMs = pulse.value?.atMs ?? 0;
+  const open = transactions.value.flatMap((one) => {
+    const holds = one.holds.filter((held) => topic === undefined || held.topic === topic);
+    return topic !== undefined && holds.length === 0 ? [] : [{ ...one, holds }];
+  });
+  if (open.length === 0)
+    return null;
+  return /* @__PURE__ */ jsx(Panel, {
+    title: "Open transactions",
+    flush: true,
+    aside: plural(open.length, "transaction"),
+    children: /* @__PURE__ */ jsx(ColumnTable, {
+      label: "Open transactions",
+      rows: open.slice(0, SHOWN3),
+      keyOf: ({ producerId }) => producerId,
+      columns: [
+        { head: "Transaction", cell: (one) => /* @__PURE__ */ jsx(Name, {
+          transaction: one
+        }) },
+        {
+          head: "Open for",
+          class: "number",
+          cell: ({ startMs }) => duration(Math.max(0, nowMs - startMs))
+        },
+        {
+          head: "Aborted after",
+          class: "number",
+          cell: ({ timeoutMs }) => timeoutMs < 0 ? "never" : duration(timeoutMs)
+        },
+        { head: "Partitions where read_committed waits", cell: ({ holds }) => /* @__PURE__ */ jsx(Holds, {
+          holds
+        }) }
+      ]
+    })
+  });
+}
+
+function Headline() {
+  const list = troubles.value;
+  const brokers = brokerViews.value;
+  if (list.length === 0) {
+    const word = brokers.length === 1 ? "The broker serves" : \`All \${brokers.length} brokers serve\`;
+    const partitions = topicShapes.value.flatMap(({ isInternal, partitions }) => partitions.map(() => ({ isInternal })));
+    const inSync = \`; \${withInternal("partition", partitions)}, every replica in sync\`;
+    return /* @__PURE__ */ jsxs(Fragment, {
+      children: [
+        word,
+        partitions.length > 0 && inSync,
+        "."
+      ]
+    });
+  }
+  return /* @__PURE__ */ jsx("span", {
+    class: "row",
+    children: list.map(({ tone, text, href }) => /* @__PURE__ */ jsx("a", {
+      href,
+      children: /* @__PURE__ */ jsx(Chip, {
+        tone,
+        children: text
+      })
+    }, text))
+  });
+}
+function Totals() {
+  beat.value;
+  const { value: now } = pulse;
+  const topics = topicViews.value;
+  const serving = brokerViews.value.filter(({ isFenced }) => !isFenced).length;
+  const brokers = brokerViews.value.length;
+  const stored = topics.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0);
+  const lag = groupViews.value.reduce((sum, group) => sum + group.lag, 0);
+  return /* @__PURE__ */ jsx(Figures, {
+    items: [
+      {
+        label: "Brokers serving",
+        value: serving,
+        unit: \`of \${brokers}\`,
+        tone: serving < brokers ? "warn" : undefined
+      },
+      { label: "Records in", value: rate(latestRate("in")) },
+      { label: "Records to groups", value: rate(latestRate("out")) },
+      { label: "Lag of all groups", value: compact(lag) },
+      { label: "Stored, one copy", value: bytes(stored) },
+      { label: "Clients here", value: count(now?.local?.totals.connections) }
+    ]
+  });
+}
+function Lagging() {
+  const groups = groupViews.value.toSorted((a, b) => b.lag - a.lag).slice(0, 6);
+  if (groups.length === 0) {
+    return /* @__PURE__ */ jsx(Empty, {
+      title: "No consumer groups",
+      children: /* @__PURE__ */ jsx("p", {
+        class: "quiet",
+        children: "A group appears when its first member joins or commits an offset."
+      })
+    });
+  }
+  return /* @__PURE__ */ jsx(ColumnTable, {
+    label: "Groups by lag",
+    rows: groups,
+    keyOf: ({ groupId }) => groupId,
+    columns: [
+      { head: "Group", cell: ({ groupId }) => /* @__PURE__ */ jsx("a", {
+        href: hrefOf(["groups", groupId]),
+        children: groupId
+      }) },
+      { head: "Lag", class: "number", cell: ({ lag }) => count(lag) },
+      { head: "State", cell: ({ state }) => state },
+      { head: "Members", class: "number", cell: ({ members }) => members.length }
+    ]
+  });
+}
+var charts = [
+  {
+    title: "Records a second",
+    aside: () => "whole cluster",
+    format: rate,
+    lines: [
+      { series: "in", label: "Produced", colour: "--water" },
+      { series: "out", label: "Consumed by groups", colour: "--water-2" }
+    ]
+  },
+  {
+    title: "Bytes a second",
+    aside: (node) => \`broker \${node}\`,
+    format: byteRate,
+    steps: "binary",
+    lines: [
+      { series: "bytesIn", label: "In", colour: "--water" },
+      { series: "bytesOut", label: "Out", colour: "--water-2" }
+    ]
+  },
+  {
+    title: "Time to produce",
+    aside: (node) => \`broker \${node}\`,
+    format: duration,
+    filled: false,
+    lines: [
+      { series: "produceP50", label: "p50", colour: "--water" },
+      { series: "produceP99", label: "p99", colour: "--gold" }
+    ]
+  },
+  {
+    title: "Time to fetch",
+    aside: (node) => \`broker \${node}, waiting for records included\`,
+    format: duration,
+    filled: false,
+    lines: [
+      { series: "fetchP50", label: "p50", colour: "--water" },
+      { series: "fetchP99", label: "p99", colour: "--gold" }
+    ]
+  }
+];
+function Overview() {
+  const isEmpty = layout.value !== null && topicViews.value.every(({ isInternal }) => isInternal);
+  const node = layout.value?.nodeId ?? UNKNOWN;
+  return /* @__PURE__ */ jsxs(Fragment, {
+    children: [
+      /* @__PURE__ */ jsx(PageHead, {
+        title: "Overview",
+        lead: layout.value === null ? "Loading." : /* @__PURE__ */ jsx(Headline, {}),
+        children: /* @__PURE__ */ jsx(SpanChoice, {})
+      }),
+      /* @__PURE__ */ jsxs("div", {
+        class: "stack",
+        children: [
+          /* @__PURE__ */ jsx(Totals, {}),
+          isEmpty && /* @__PURE__ */ jsx(FirstRecord, {}),
+          /* @__PURE__ */ jsx(OpenTransactions, {}),
+          /* @__PURE__ */ jsxs("div", {
+            class: "grid",
+            children: [
+              charts.map(({ aside, ...chart }) => /* @__PURE__ */ jsx(Panel, {
+                title: chart.title,
+                aside: aside(node),
+                children: /* @__PURE__ */ jsx(Chart, {
+                  ...chart
+                })
+              }, chart.title)),
+              /* @__PURE__ */ jsx(Panel, {
+                title: "Busiest topics",
+                flush: true,
+                aside: /* @__PURE__ */ jsx("a", {
+                  href: "#/topics",
+                  children: "all topics"
+                }),
+                children: /* @__PURE__ */ jsx(BusyTopics, {})
+              }),
+              /* @__PURE__ */ jsx(Panel, {
+                title: "Groups by lag",
+                flush: true,
+                aside: /* @__PURE__ */ jsx("a", {
+                  href: "#/groups",
+                  children: "all groups"
+                }),
+                children: /* @__PURE__ */ jsx(Lagging, {})
+              })
+            ]
+          }),
+          /* @__PURE__ */ jsx(NodePanel, {})
+        ]
+      })
+    ]
+  });
+}
+
+function Replicas({ partition }) {
+  return /* @__PURE__ */ jsx("span", {
+    class: "gates",
+    children: partition.replicas.map((id) => /* @__PURE__ */ jsxs(Gate, {
+      partition,
+      broker: id,
+      children: [
+        id,
+        /* @__PURE__ */ jsx("span", {
+          class: "hidden",
+          children: roles[roleOf(partition, id)]
+        })
+      ]
+    }, id))
+  });
+}
+function RemoteFailures({ topic: { partitions } }) {
+  const failures = new Set(partitions.map(({ remote }) => remote?.failure ?? "").filter((one) => one !== ""));
+  return /* @__PURE__ */ jsx(Fragment, {
+    children: [...failures].map((failure) => /* @__PURE__ */ jsxs(Note, {
+      tone: "bad",
+      children: [
+        "Remote storage fails, and the disk keeps what is not copied: ",
+        failure
+      ]
+    }, failure))
+  });
+}
+var columns2 = [
+  {
+    head: "Partition",
+    cell: ({ topic, index }) => /* @__PURE__ */ jsx("a", {
+      href: hrefOf(["topics", topic, "records"], { partition: String(index) }),
+      children: index
+    })
+  },
+  { head: "Leader", cell: ({ leader }) => leader < 0 ? "none" : \`Broker \${leader}\` },
+  { head: "Replicas", cell: (partition) => /* @__PURE__ */ jsx(Replicas, {
+    partition
+  }) },
+  { head: "Epoch", class: "number", cell: ({ leaderEpoch }) => leaderEpoch },
+  { head: "First offset", class: "number", cell: ({ start }) => count(start) },
+  { head: "High watermark", class: "number", cell: ({ end }) => count(end) },
+  { head: "In", class: "number", cell: ({ topic, index }) => rate(latestRate(\`in:\${topic}/\${index}\`)) }
+];
+var sizeOf = ({ sizeBytes }) => bytes(sizeBytes);
+var tieredColumns = [
+  { head: "On disk", class: "number", cell: sizeOf },
+  { head: "In remote storage", class: "number", cell: ({ remote }) => bytes(remote?.sizeBytes) },
+  { head: "Not copied yet", class: "number", cell: ({ remote }) => bytes(remote?.copyLagBytes) }
+];
+function PartitionTable({ topic: { name, partitions } }) {
+  const isTiered = partitions.some(({ remote }) => remote !== null);
+  const sizes = isTiered ? tieredColumns : [{ head: "Size", class: "number", cell: sizeOf }];
+  return /* @__PURE__ */ jsx(ColumnTable, {
+    label: \`Partitions of \${name}\`,
+    rows: partitions,
+    keyOf: ({ index }) => index,
+    columns: [...columns2, ...sizes]
+  });
+}
+
+var lineColours = ["--water", "--water-2", "--gold", "--good", "--bad"];
+function QuorumTable() {
+  const { value: now } = pulse;
+  const quorum = now?.quorum ?? null;
+  if (now === null)
+    return /* @__PURE__ */ jsx(Empty, {
+      title: "Loading"
+    });
+  if (quorum === null) {
+    return /* @__PURE__ */ jsx("div", {
+      class: "body",
+      children: /* @__PURE__ */ jsx(Note, {
+        tone: "bad",
+        children: "No active controller answers. Partitions go on serving as they are; nothing can be created, elected or changed until a majority of the voters is there again."
+      })
+    });
+  }
+  const ago = ({ id }, ms) => {
+    if (id === quorum.leaderId)
+      return "";
+    return ms < 0 ? "never" : \`\${duration(Math.max(0, now.atMs - ms))} ago\`;
+  };
+  return /* @__PURE__ */ jsx(ColumnTable, {
+    label: "Voters and observers",
+    rows: quorum.replicas,
+    keyOf: ({ id }) => id,
+    columns: [
+      { head: "Node", cell: ({ id }) => \`Node \${id}\` },
+      {
+        head: "Role",
+        cell: ({ id, isVoter }) => id === quorum.leaderId ? /* @__PURE__ */ jsx(Chip, {
+          tone: "accent",
+          children: "Leader"
+        }) : /* @__PURE__ */ jsx(Chip, {
+          children: isVoter ? "Voter" : "Observer"
+        })
+      },
+      { head: "Log end offset", class: "number", cell: ({ logEndOffset }) => count(logEndOffset) },
+      { head: "Behind", class: "number", cell: ({ lag }) => count(lag) },
+      { head: "Last fetch", cell: (one) => ago(one, one.lastFetchMs) },
+      { head: "Last caught up", cell: (one) => ago(one, one.lastCaughtUpMs) }
+    ]
+  });
+}
+function Followers() {
+  const leaders = new Map(partitionShapes.value.map(({ topic, index, leader }) => [\`\${topic}/\${index}\`, leader]));
+  const following = Map.groupBy((storage.value?.replicas ?? []).filter(({ broker, topic, partition }) => leaders.get(\`\${topic}/\${partition}\`) !== broker), ({ broker }) => broker);
+  const rows = brokerViews.value.map(({ id, dataBytes }) => {
+    const lags = (following.get(id) ?? []).map(({ lag }) => Math.max(0, lag));
+    return { id, dataBytes, lags };
+  });
+  return /* @__PURE__ */ jsx(ColumnTable, {
+    label: "Followers by broker",
+    rows,
+    keyOf: ({ id }) => id,
+    columns: [
+      { head: "Broker", cell: ({ id }) => \`Broker \${id}\` },
+      { head: "Follows", class: "number", cell: ({ lags }) => count(lags.length) },
+      { head: "Behind", class: "number", cell: ({ lags }) => count(lags.filter((lag) => lag > 0).length) },
+      { head: "Lag", class: "number", cell: ({ lags }) => count(lags.reduce((sum, lag) => sum + lag, 0)) },
+      { head: "Most of one", class: "number", cell: ({ lags }) => count(Math.max(0, ...lags)) },
+      { head: "Logs", class: "number", cell: ({ dataBytes }) => bytes(dataBytes) }
+    ]
+  });
+}
+function Troubled() {
+  const troubled = partitionShapes.value.filter(({ health }) => health !== "well").slice(0, 100);
+  if (troubled.length === 0)
+    return /* @__PURE__ */ jsx(Empty, {
+      title: "Every replica is in sync"
+    });
+  return /* @__PURE__ */ jsx(ColumnTable, {
+    label: "Partitions that are not in sync",
+    rows: troubled,
+    keyOf: ({ topic, index }) => \`\${topic}/\${index}\`,
+    columns: [
+      {
+        head: "Partition",
+        cell: ({ topic, index }) => /* @__PURE__ */ jsxs("a", {
+          href: hrefOf(["topics", topic]),
+          children: [
+            topic,
+            "-",
+            index
+          ]
+        })
+      },
+      {
+        head: "State",
+        cell: ({ health }) => /* @__PURE__ */ jsx(Chip, {
+          tone: health === "under-replicated" ? "warn" : "bad",
+          children: health.replaceAll("-", " ")
+        })
+      },
+      { head: "Replicas", cell: (partition) => /* @__PURE__ */ jsx(Replicas, {
+        partition
+      }) },
+      { head: "Leader epoch", class: "number", cell: ({ leaderEpoch }) => leaderEpoch }
+    ]
+  });
+}
+function Quorum() {
+  beat.value;
+  const quorum = pulse.value?.quorum ?? null;
+  const others = (quorum?.replicas ?? []).filter(({ id }) => id !== quorum?.leaderId);
+  return /* @__PURE__ */ jsxs(Fragment, {
+    children: [
+      /* @__PURE__ */ jsx(PageHead, {
+        title: "Quorum and replication",
+        lead: "The metadata log is agreed on by a majority of the voters (KRaft); partitions are copied from their leaders."
+      }),
+      /* @__PURE__ */ jsxs("div", {
+        class: "stack",
+        children: [
+          /* @__PURE__ */ jsx(Figures, {
+            items: [
+              {
+                label: "Leader",
+                value: quorum === null ? "none" : \`Node \${quorum.leaderId}\`,
+                tone: quorum ? undefined : "bad"
+              },
+              { label: "Epoch", value: count(quorum?.leaderEpoch) },
+              { label: "High watermark", value: count(quorum?.highWatermark) },
+              { label: "Applied here", value: count(pulse.value?.metadataOffset) }
+            ]
+          }),
+          /* @__PURE__ */ jsx(Panel, {
+            title: "Voters and observers",
+            flush: true,
+            children: /* @__PURE__ */ jsx(QuorumTable, {})
+          }),
+          others.length > 0 && /* @__PURE__ */ jsx(Panel, {
+            title: "Lag in the metadata log, in records",
+            aside: /* @__PURE__ */ jsx(SpanChoice, {}),
+            children: /* @__PURE__ */ jsx(Chart, {
+              title: "Lag in the metadata log, in records",
+              format: (value) => count(value),
+              height: 110,
+              steps: "whole",
+              filled: false,
+              lines: others.slice(0, lineColours.length).map(({ id }, index) => ({
+                series: \`quorumLag:\${id}\`,
+                label: \`Node \${id}\`,
+                colour: lineColours[index]
+              }))
+            })
+          }),
+          /* @__PURE__ */ jsx(Panel, {
+            title: "Followers",
+            flush: true,
+            children: /* @__PURE__ */ jsx(Followers, {})
+          }),
+          /* @__PURE__ */ jsx(Panel, {
+            title: "Partitions not in sync",
+            flush: true,
+            children: /* @__PURE__ */ jsx(Troubled, {})
+          })
+        ]
+      })
+    ]
+  });
+}
+
+
+function HeaderFields({ headers }) {
+  const change = (at, part) => headers.value = headers.value.map((one, index) => index === at ? { ...one, ...part } : one);
+  return /* @__PURE__ */ jsxs("fieldset", {
+    class: "field",
+    children: [
+      /* @__PURE__ */ jsx("legend", {
+        class: "label",
+        children: "Headers"
+      }),
+      headers.value.map(({ key, value }, index) => /* @__PURE__ */ jsxs("div", {
+        class: "header-row",
+        children: [
+          ["key", "value"].map((part) => /* @__PURE__ */ jsx("input", {
+            class: "input mono",
+            autocomplete: "off",
+            spellcheck: false,
+            "aria-label": \`\${part === "key" ? "Name" : "Value"} of header \${index + 1}\`,
+            placeholder: part === "key" ? "name" : "value",
+            value: part === "key" ? key : value,
+            onInput: (event) => change(index, { [part]: event.currentTarget.value })
+          }, part)),
+          /* @__PURE__ */ jsx("button", {
+            type: "button",
+            class: "button compact",
+            "aria-label": \`Remove header \${index + 1}\`,
+            onClick: () => headers.value = headers.value.filter((_, other) => other !== index),
+            children: "✕"
+          })
+        ]
+      }, index)),
+      /* @__PURE__ */ jsx("div", {
+        children: /* @__PURE__ */ jsx("button", {
+          type: "button",
+          class: "button compact",
+          onClick: () => headers.value = [...headers.value, { key: "", value: "" }],
+          children: "Add a header"
+        })
+      })
+    ]
+  });
+}
+function jsonOf(text) {
+  try {
+    return parseExact(text);
+  } catch (error) {
+    throw new Error(\`The value is not JSON: \${messageOf(error)}\`);
+  }
+}
+function ProduceDialog({ topic, onClose }) {
+  const subject = \`\${topic.name}-value\`;
+  const { answer: subjects } = useAnswer(\`/subjects?\${new URLSearchParams({ subjectPrefix: subject })}\`);
+  const hasSchema = subjects?.includes(subject) === true;
+  const usesSchema = useSignal(true);
+  const key = useSignal("");
+  const value = useSignal("");
+  const partition = useSignal("");
+  const headers = useSignal([]);
+  const stored = useSignal(null);
+  const send = async () => {
+    stored.value = await request("POST", \`\${path("topics", topic.name)}/produce\`, {
+      ...key.value === "" ? {} : { key: key.value },
+      ...hasSchema && usesSchema.value ? { value: jsonOf(value.value), valueSchema: { subject } } : { value: value.value },
+      headers: headers.value.filter((one) => one.key !== "" || one.value !== ""),
+      ...partition.value === "" ? {} : { partition: Number(partition.value) }
+    });
+    value.value = "";
+    return "stay";
+  };
+  return /* @__PURE__ */ jsxs(FormDialog, {
+    title: \`Send a record to \${topic.name}\`,
+    action: "Send",
+    onSubmit: send,
+    onClose,
+    children: [
+      /* @__PURE__ */ jsx(TextField, {
+        label: "Key",
+        value: key,
+        hint: "Decides the partition; optional"
+      }),
+      /* @__PURE__ */ jsx(TextArea, {
+        label: "Value",
+        value,
+        placeholder: '{"id": 7, "state": "paid"}'
+      }),
+      hasSchema && /* @__PURE__ */ jsx(Check, {
+        label: \`Write the value with the schema \${subject}\`,
+        value: usesSchema
+      }),
+      /* @__PURE__ */ jsx(HeaderFields, {
+        headers
+      }),
+      /* @__PURE__ */ jsx(Choice, {
+        label: "Partition",
+        value: partition,
+        options: [
+          ["", "by the key"],
+          ...topic.partitions.map(({ index }) => [String(index), String(index)])
+        ]
+      }),
+      stored.value !== null && /* @__PURE__ */ jsxs(Note, {
+        tone: "good",
+        children: [
+          "Stored in partition ",
+          stored.value.partition,
+          " at offset ",
+          stored.value.offset ?? "?",
+          "."
+        ]
+      })
+    ]
+  });
+}
+
+
+
+function storedRecord({ timestamp, decodedKey, decodedValue, ...fields }) {
+  return {
+    ...fields,
+    timestamp: longOf(timestamp) ?? -1,
+    ...decodedKey === undefined ? {} : { decodedKey: printExact(decodedKey) },
+    ...decodedValue === undefined ? {} : { decodedValue: printExact(decodedValue) }
+  };
+}
+function decodedOf(record, part) {
+  return part === "key" ? record.decodedKey : record.decodedValue;
+}
+
+var UNPROCESSABLE = 422;
+async function readPage(topic, partition, position, { limit, readAs }) {
+  const read = async (offset) => {
+    const query = new URLSearchParams({ offset, limit: String(limit), ...readAs });
+    const address = \`\${path("topics", topic, "partitions", partition)}/consume?\${query}\`;
+    const page = await request("GET", address);
+    return { ...page, records: page.records.map(storedRecord) };
+  };
+  try {
+    return await read(position);
+  } catch (error) {
+    const isOutside = error instanceof ApiError && error.status === UNPROCESSABLE && /^\\d+$/.test(position);
+    if (!isOutside)
+      throw error;
+    const bounds = await read("latest");
+    return Number(position) < bounds.startOffset ? await read(String(bounds.startOffset)) : bounds;
+  }
+}
+
+var SEARCH_PAGE = 500;
+var MAX_SCANNED = 20000;
+
+class RecordScan {
+  found = [];
+  scanned = 0;
+  #options;
+  #read;
+  #cursors;
+  constructor(options, read) {
+    this.#options = options;
+    this.#read = read;
+    this.#cursors = options.partitions.map((partition) => ({ partition, range: null, isDone: false }));
+  }
+  get isDone() {
+    return this.#cursors.every(({ isDone }) => isDone);
+  }
+  async run(signal, onProgress) {
+    const { wanted } = this.#options;
+    const scanned = this.scanned;
+    const before = this.found.length;
+    while (!this.isDone && !signal.aborted) {
+      await Promise.all(this.#cursors.filter(({ isDone }) => !isDone).map((cursor) => this.#step(cursor)));
+      this.#sort();
+      onProgress();
+      if (this.found.length - before >= wanted || this.scanned - scanned >= MAX_SCANNED)
+        return;
+    }
+  }
+  get #isNewestFirst() {
+    return this.#options.from === "newest";
+  }
+  get #pageSize() {
+    const { key, value, wanted, partitions } = this.#options;
+    return key === "" && value === "" ? Math.max(1, Math.ceil(wanted / partitions.length)) : SEARCH_PAGE;
+  }
+  async#step(cursor) {
+    const size = this.#pageSize;
+    if (this.#isNewestFirst)
+      await this.#stepBack(cursor, size);
+    else
+      await this.#stepForward(cursor, size);
+  }
+  async#stepForward(cursor, size) {
+    const position = cursor.range === null ? this.#options.from : String(cursor.range.low);
+    const page = await this.#read(cursor.partition, position, size);
+    this.#take(page.records);
+    cursor.range = { low: page.nextOffset, high: page.endOffset };
+    cursor.isDone = page.nextOffset >= page.endOffset || page.records.length === 0;
+  }
+  async#stepBack(cursor, size) {
+    if (cursor.range === null) {
+      const page = await this.#read(cursor.partition, "latest", 1);
+      cursor.range = { low: page.startOffset, high: page.endOffset };
+    }
+    const { low, high } = cursor.range;
+    const begin = Math.max(low, high - size);
+    let next = begin;
+    while (next < high) {
+      const page = await this.#read(cursor.partition, String(next), high - next);
+      this.#take(page.records.filter(({ offset }) => offset < high));
+      if (page.nextOffset <= next)
+        break;
+      next = page.nextOffset;
+    }
+    cursor.range = { low, high: begin };
+    cursor.isDone = begin <= low;
+  }
+  #take(records) {
+    this.scanned += records.length;
+    this.found.push(...records.filter(matcher(this.#options)));
+  }
+  #sort() {
+    const sign = this.#isNewestFirst ? -1 : 1;
+    this.found.sort((a, b) => sign * (Number(a.timestamp > b.timestamp) - Number(a.timestamp < b.timestamp) || a.partition - b.partition || a.offset - b.offset));
+  }
+}
+function matcher({ key, value }) {
+  const [inKey, inValue] = [key.toLowerCase(), value.toLowerCase()];
+  return (record) => (contains(record.key, inKey) || contains(record.decodedKey, inKey)) && (contains(record.value, inValue) || contains(record.decodedValue, inValue));
+}
+function contains(text, part) {
+  return part === "" || typeof text === "string" && text.toLowerCase().includes(part);
+}
+
+var MAX_KEPT = 200;
+var UPDATE_INTERVAL_MS = 250;
+
+class RecordTail {
+  found = [];
+  scanned = 0;
+  #source;
+  #timer;
+  constructor({ topic, partitions, readAs, onRecords, onProblem, ...filter }) {
+    const isWanted = matcher(filter);
+    const query = new URLSearchParams({ from: "latest", partition: partitions.join(","), ...readAs });
+    const source = this.#source = new EventSource(here(\`\${path("topics", topic)}/stream?\${query}\`));
+    source.addEventListener("record", (event) => {
+      const record = storedRecord(parseExact(event.data));
+      this.scanned++;
+      if (isWanted(record))
+        this.found.unshift(record);
+      if (this.found.length > MAX_KEPT)
+        this.found.pop();
+      this.#timer ??= setTimeout(() => {
+        this.#timer = undefined;
+        onRecords();
+      }, UPDATE_INTERVAL_MS);
+    });
+    source.addEventListener("problem", (event) => {
+      const { detail } = JSON.parse(event.data);
+      this.close();
+      onProblem(detail ?? "The stream ended.");
+    });
+    source.onerror = () => {
+      if (source.readyState === EventSource.CLOSED) {
+        onProblem("The broker does not let this topic be followed now.");
+      }
+    };
+  }
+  close() {
+    clearTimeout(this.#timer);
+    this.#source.close();
+  }
+}
+
+var RECORDS_PER_SCAN = 50;
+var ALL2 = "all";
+var FOLLOW = "follow";
+var NEWEST = "newest";
+var terms = ["partition", "from", "offset", "key", "value", "keyAs", "valueAs"];
+function localTime(text) {
+  const at = new Date(text ?? NaN);
+  if (Number.isNaN(at.getTime()))
+    return "";
+  const shifted = new Date(at.getTime() - at.getTimezoneOffset() * 60000);
+  return shifted.toISOString().slice(0, 19);
+}
+
+class RecordSearch {
+  partition = signal4(ALL2);
+  from = signal4(NEWEST);
+  offset = signal4("0");
+  time = signal4("");
+  key = signal4("");
+  value = signal4("");
+  keyAs = signal4("");
+  valueAs = signal4("");
+  isBusy = signal4(false);
+  problem = signal4(null);
+  changes = signal4(0);
+  #topic;
+  #scan = null;
+  #tail = null;
+  #stop = new AbortController;
+  constructor(topic, query) {
+    this.#topic = topic;
+    for (const name of terms)
+      this[name].value = query.get(name) ?? this[name].value;
+    this.time.value = localTime(query.get("time"));
+  }
+  get inAddress() {
+    const { from: { value: from }, partition, key, value, offset } = this;
+    const atMs = new Date(this.time.value).getTime();
+    return {
+      partition: partition.value === ALL2 ? null : partition.value,
+      from: from === NEWEST ? null : from,
+      offset: from === "offset" ? offset.value : null,
+      time: from === "time" && !Number.isNaN(atMs) ? new Date(atMs).toISOString() : null,
+      key: key.value || null,
+      value: value.value || null,
+      keyAs: this.keyAs.value || null,
+      valueAs: this.valueAs.value || null
+    };
+  }
+  get found() {
+    return (this.#tail ?? this.#scan)?.found ?? [];
+  }
+  get scanned() {
+    return (this.#tail ?? this.#scan)?.scanned ?? 0;
+  }
+  get isFollowing() {
+    return this.#tail !== null;
+  }
+  get isDone() {
+    return this.#tail === null && this.#scan?.isDone !== false;
+  }
+  async start(count) {
+    this.stop();
+    const { value: chosen } = this.partition;
+    const partitions = chosen === ALL2 ? Array.from({ length: count }, (_, index) => index) : [Number(chosen)];
+    const terms = { partitions, key: this.key.value, value: this.value.value };
+    this.problem.value = null;
+    this.#scan = null;
+    this.#tail = null;
+    if (this.from.value === FOLLOW)
+      return this.#follow(terms);
+    const readAs = this.#readAs;
+    this.#scan = new RecordScan({ ...terms, from: this.#position, wanted: RECORDS_PER_SCAN }, (partition, position, limit) => readPage(this.#topic, partition, position, { limit, readAs }));
+    await this.resume();
+  }
+  async resume() {
+    const { signal } = this.#stop = new AbortController;
+    this.isBusy.value = true;
+    this.problem.value = null;
+    try {
+      await this.#scan?.run(signal, () => !signal.aborted && this.changes.value++);
+    } catch (error) {
+      if (!signal.aborted)
+        this.problem.value = messageOf(error);
+    } finally {
+      if (this.#stop.signal === signal)
+        this.isBusy.value = false;
+    }
+  }
+  stop() {
+    this.#stop.abort();
+    this.#tail?.close();
+    this.isBusy.value = false;
+  }
+  #follow(terms) {
+    this.isBusy.value = true;
+    this.#tail = new RecordTail({
+      ...terms,
+      topic: this.#topic,
+      readAs: this.#readAs,
+      onRecords: () => this.changes.value++,
+      onProblem: (words) => {
+        this.problem.value = words;
+        this.isBusy.value = false;
+      }
+    });
+    this.changes.value++;
+  }
+  get #readAs() {
+    const chosen = Object.entries({ keyAs: this.keyAs.value, valueAs: this.valueAs.value });
+    return Object.fromEntries(chosen.filter(([, type]) => type !== ""));
+  }
+  get #position() {
+    if (this.from.value === "offset")
+      return this.offset.value === "" ? "0" : this.offset.value;
+    if (this.from.value !== "time")
+      return this.from.value;
+    const atMs = new Date(this.time.value).getTime();
+    return Number.isNaN(atMs) ? "earliest" : \`@\${atMs}\`;
+  }
+}
+
+
+var CONTROLS = /[\\p{Cc}\\p{Bidi_Control}\\p{Zl}\\p{Zp}]/gu;
+var ESCAPES = { "\\n": "\\\\n", "\\r": "\\\\r", "\\t": "\\\\t" };
+function escaped(character) {
+  return ESCAPES[character] ?? \`\\\\u\${character.charCodeAt(0).toString(16).padStart(4, "0")}\`;
+}
+function visible(text) {
+  return text.replace(CONTROLS, escaped);
+}
+function visibleLines(text) {
+  return text.replace(CONTROLS, (one) => one === \`
+\` || one === "\\t" ? one : escaped(one));
+}
+
+var MAX_CHARACTERS = 200000;
+var lexemes = /"(?:[^"\\\\]|\\\\.)*"|-?\\d[\\d.eE+-]*|true|false|null|[{}[\\],:]|\\s+/gy;
+function isJson(text) {
+  if (text.length > MAX_CHARACTERS || !/^\\s*[[{]/.test(text))
+    return false;
+  try {
+    JSON.parse(text);
+    return true;
+  } catch {
+    return false;
+  }
+}
+function prettyJson(text) {
+  const tokens = [];
+  const lex = text.match(lexemes)?.filter((one) => one.trim() !== "") ?? [];
+  let depth = 0;
+  const put = (kind, part) => tokens.push({ kind, text: part });
+  const newLine = () => put("mark", \`
+\${"  ".repeat(depth)}\`);
+  for (const [index, one] of lex.entries()) {
+    const next = lex[index + 1];
+    if (one === "{" || one === "[") {
+      const isEmpty = next === "}" || next === "]";
+      depth += isEmpty ? 0 : 1;
+      put("mark", one);
+      if (!isEmpty)
+        newLine();
+    } else if (one === "}" || one === "]") {
+      const before = lex[index - 1];
+      if (before !== "{" && before !== "[") {
+        depth--;
+        newLine();
+      }
+      put("mark", one);
+    } else if (one === ",") {
+      put("mark", one);
+      newLine();
+    } else if (one === ":")
+      put("mark", ": ");
+    else
+      put(kindOf(one, next), one);
+  }
+  return tokens;
+}
+function kindOf(lexeme, next) {
+  if (lexeme.startsWith('"'))
+    return next === ":" ? "name" : "text";
+  return /^[tfn]/.test(lexeme) ? "word" : "number";
+}
+
+function ValueView({ text, base64 }) {
+  if (base64 !== undefined) {
+    return /* @__PURE__ */ jsxs(Fragment, {
+      children: [
+        /* @__PURE__ */ jsx("p", {
+          class: "quiet small",
+          children: "Not text; shown as base64."
+        }),
+        /* @__PURE__ */ jsx("pre", {
+          children: base64
+        })
+      ]
+    });
+  }
+  if (text === null || text === undefined)
+    return /* @__PURE__ */ jsx("p", {
+      class: "quiet",
+      children: "null"
+    });
+  if (text === "")
+    return /* @__PURE__ */ jsx("p", {
+      class: "quiet",
+      children: "empty"
+    });
+  if (!isJson(text))
+    return /* @__PURE__ */ jsx("pre", {
+      children: visibleLines(text.replaceAll(\`\\r
+\`, \`
+\`))
+    });
+  return /* @__PURE__ */ jsx("pre", {
+    class: "json",
+    children: prettyJson(text).map(({ kind, text: part }, index) => kind === "mark" ? part : /* @__PURE__ */ jsx("span", {
+      class: kind,
+      children: visibleLines(part)
+    }, index))
+  });
+}
+
+var TYPES = { AVRO: "Avro", JSON: "JSON Schema", PROTOBUF: "Protobuf" };
+function RecordPart({ record, part }) {
+  const title = part === "key" ? "Key" : "Value";
+  const decoded = decodedOf(record, part);
+  const schema = record[\`\${part}Schema\`];
+  const problem = record[\`\${part}Problem\`];
+  const shown = /* @__PURE__ */ jsxs("div", {
+    children: [
+      /* @__PURE__ */ jsx("h3", {
+        children: title
+      }),
+      problem !== undefined && /* @__PURE__ */ jsx(Note, {
+        children: visible(problem)
+      }),
+      decoded === undefined ? /* @__PURE__ */ jsx(ValueView, {
+        text: record[part],
+        base64: record[\`\${part}Base64\`]
+      }) : /* @__PURE__ */ jsx(ValueView, {
+        text: decoded,
+        base64: undefined
+      })
+    ]
+  });
+  if (schema === undefined)
+    return shown;
+  return /* @__PURE__ */ jsxs("div", {
+    class: "grid",
+    children: [
+      shown,
+      /* @__PURE__ */ jsx(SchemaView, {
+        schema,
+        title: \`Schema of the \${part}\`
+      })
+    ]
+  });
+}
+function SchemaView({ schema: { type, id, subject, version }, title }) {
+  const address = \`\${path("subjects", subject, "versions", version)}?deleted=true\`;
+  const { answer, problem } = useAnswer(address);
+  return /* @__PURE__ */ jsxs("div", {
+    children: [
+      /* @__PURE__ */ jsx("h3", {
+        children: title
+      }),
+      /* @__PURE__ */ jsxs("p", {
+        class: "quiet small",
+        children: [
+          /* @__PURE__ */ jsx("span", {
+            class: "mono",
+            children: subject
+          }),
+          ", version ",
+          version,
+          " · ",
+          TYPES[type] ?? type,
+          " · id ",
+          id
+        ]
+      }),
+      problem && /* @__PURE__ */ jsx("p", {
+        class: "quiet",
+        children: problem
+      }),
+      answer && /* @__PURE__ */ jsx(ValueView, {
+        text: answer.schema,
+        base64: undefined
+      })
+    ]
+  });
+}
+
+var PREVIEW = 160;
+function preview(record, part) {
+  const base64 = record[\`\${part}Base64\`];
+  const stored = base64 === undefined ? record[part] ?? "null" : \`base64 \${base64}\`;
+  return visibleLines((decodedOf(record, part) ?? stored).slice(0, PREVIEW).replaceAll(\`\\r
+\`, \`
+\`));
+}
+function isForRow(event) {
+  const isMarking = getSelection()?.isCollapsed === false;
+  return !isMarking && event.target.closest("button, a") === null;
+}
+function linkTo({ partition, offset }) {
+  const query = { partition: String(partition), from: "offset", offset: String(offset) };
+  return hrefOf(route.value.path, query);
+}
+function RecordRows({ record }) {
+  const open = useSignal(false);
+  const toggle = () => open.value = !open.value;
+  const { partition, offset, headers } = record;
+  return /* @__PURE__ */ jsxs(Fragment, {
+    children: [
+      /* @__PURE__ */ jsxs("tr", {
+        class: \`record \${open.value ? "open" : ""}\`,
+        onClick: (event) => isForRow(event) && toggle(),
+        children: [
+          /* @__PURE__ */ jsx("td", {
+            children: /* @__PURE__ */ jsx("button", {
+              type: "button",
+              class: "expand",
+              "aria-expanded": open.value,
+              "aria-label": \`Record \${offset} of partition \${partition}\`,
+              onClick: toggle,
+              children: open.value ? "▾" : "▸"
+            })
+          }),
+          /* @__PURE__ */ jsx("td", {
+            class: "number partition",
+            children: partition
+          }),
+          /* @__PURE__ */ jsx("td", {
+            class: "number",
+            children: count(offset)
+          }),
+          /* @__PURE__ */ jsx("td", {
+            class: "time",
+            children: timestamp(record.timestamp)
+          }),
+          /* @__PURE__ */ jsx("td", {
+            class: "mono clip key",
+            children: preview(record, "key")
+          }),
+          /* @__PURE__ */ jsx("td", {
+            class: "mono clip value",
+            children: preview(record, "value")
+          })
+        ]
+      }),
+      open.value && /* @__PURE__ */ jsx("tr", {
+        class: "detail",
+        children: /* @__PURE__ */ jsx("td", {
+          colSpan: 6,
+          children: /* @__PURE__ */ jsxs("div", {
+            class: "stack",
+            children: [
+              /* @__PURE__ */ jsxs("p", {
+                class: "quiet small",
+                children: [
+                  "Partition ",
+                  partition,
+                  ", offset ",
+                  count(offset),
+                  ", ",
+                  timestamp(record.timestamp),
+                  " ·",
+                  " ",
+                  /* @__PURE__ */ jsx("a", {
+                    href: linkTo(record),
+                    children: "link to this record"
+                  })
+                ]
+              }),
+              /* @__PURE__ */ jsx(RecordPart, {
+                record,
+                part: "value"
+              }),
+              /* @__PURE__ */ jsx(RecordPart, {
+                record,
+                part: "key"
+              }),
+              headers.length > 0 && /* @__PURE__ */ jsxs("div", {
+                children: [
+                  /* @__PURE__ */ jsx("h3", {
+                    children: "Headers"
+                  }),
+                  /* @__PURE__ */ jsx("dl", {
+                    class: "facts",
+                    children: headers.map((header, index) => /* @__PURE__ */ jsxs(Fragment, {
+                      children: [
+                        /* @__PURE__ */ jsx("dt", {
+                          class: "mono",
+                          children: visible(header.key)
+                        }, \`\${index}-name\`),
+                        /* @__PURE__ */ jsx("dd", {
+                          class: "mono",
+                          children: visibleLines(header.value ?? header.valueBase64 ?? "null")
+                        }, \`\${index}-value\`)
+                      ]
+                    }))
+                  })
+                ]
+              })
+            ]
+          })
+        })
+      })
+    ]
+  });
+}
+var heads = [
+  { head: "Open", isHeadHidden: true },
+  { head: "Partition", class: "number" },
+  { head: "Offset", class: "number" },
+  { head: "Time" },
+  { head: "Key" },
+  { head: "Value" }
+];
+function RecordTable({ records }) {
+  return /* @__PURE__ */ jsx(Table, {
+    label: "Records",
+    class: "records",
+    heads: headsOf(heads),
+    children: records.map((record) => /* @__PURE__ */ jsx(RecordRows, {
+      record
+    }, \`\${record.partition}/\${record.offset}\`))
+  });
+}
+
+var beginnings2 = [
+  ["newest", "the newest"],
+  ["earliest", "the oldest"],
+  ["offset", "an offset"],
+  ["time", "a time"],
+  [FOLLOW, "what comes now"]
+];
+var types = [
+  ["", "written"],
+  ...["long", "int", "short", "double", "uuid", "hex", "string"].map((type) => [type, type])
+];
+function SearchForm({ search, topic }) {
+  const partitions = [
+    [ALL2, "all"],
+    ...topic.partitions.map(({ index }) => [String(index), String(index)])
+  ];
+  const { from } = search;
+  return /* @__PURE__ */ jsxs("form", {
+    class: "row end",
+    role: "search",
+    onSubmit: (event) => {
+      event.preventDefault();
+      noteInAddress(search.inAddress);
+      search.start(topic.partitions.length);
+    },
+    children: [
+      /* @__PURE__ */ jsx(Choice, {
+        label: "Partition",
+        value: search.partition,
+        options: partitions,
+        class: "narrow"
+      }),
+      /* @__PURE__ */ jsx(Choice, {
+        label: "Start at",
+        value: from,
+        options: beginnings2,
+        class: "narrow"
+      }),
+      from.value === "offset" && /* @__PURE__ */ jsx(TextField, {
+        label: "Offset",
+        type: "number",
+        min: 0,
+        value: search.offset,
+        class: "narrow"
+      }),
+      from.value === "time" && /* @__PURE__ */ jsx(TextField, {
+        label: "Time",
+        type: "datetime-local",
+        value: search.time
+      }),
+      /* @__PURE__ */ jsx(TextField, {
+        label: "Key contains",
+        type: "search",
+        value: search.key,
+        class: "grow"
+      }),
+      /* @__PURE__ */ jsx(TextField, {
+        label: "Value contains",
+        type: "search",
+        value: search.value,
+        class: "grow"
+      }),
+      /* @__PURE__ */ jsx(Choice, {
+        label: "Read keys as",
+        value: search.keyAs,
+        options: types,
+        class: "narrow"
+      }),
+      /* @__PURE__ */ jsx(Choice, {
+        label: "Read values as",
+        value: search.valueAs,
+        options: types,
+        class: "narrow"
+      }),
+      /* @__PURE__ */ jsx("button", {
+        type: "submit",
+        class: "button main-action",
+        children: from.value === FOLLOW ? "Follow" : "Look"
+      }),
+      search.isBusy.value && /* @__PURE__ */ jsx("button", {
+        type: "button",
+        class: "button",
+        onClick: () => search.stop(),
+        children: "Stop"
+      })
+    ]
+  });
+}
+function wordsFor({ found, scanned, isDone, isFollowing, isBusy }) {
+  const shown = plural(found.length, "record");
+  if (isFollowing)
+    return \`\${shown} of \${count(scanned)} that came\${isBusy.value ? " so far" : ""}\`;
+  const words = \`\${shown} of \${count(scanned)} looked at\${isDone ? ", which is all" : ""}\`;
+  return isBusy.value ? \`Looking: \${words}\` : words;
+}
+function Nothing({ search, topic }) {
+  if (search.isBusy.value) {
+    return /* @__PURE__ */ jsx(Empty, {
+      title: search.isFollowing ? "Waiting for the next record" : "Looking"
+    });
+  }
+  if (search.scanned > 0) {
+    return /* @__PURE__ */ jsx(Empty, {
+      title: "Nothing matches",
+      children: /* @__PURE__ */ jsx("p", {
+        class: "quiet",
+        children: search.isDone ? "No record here has this in its key or value; upper and lower case do not matter." : "Continue the search, or start elsewhere."
+      })
+    });
+  }
+  return /* @__PURE__ */ jsx(Empty, {
+    title: "No records here",
+    children: /* @__PURE__ */ jsx("pre", {
+      children: \`echo '{"hello":"world"}' | sluice produce \${topic.name}\`
+    })
+  });
+}
+function Records({ topic }) {
+  const search = useMemo(() => new RecordSearch(topic.name, route.peek().query), []);
+  useEffect(() => {
+    search.start(topic.partitions.length);
+    return () => search.stop();
+  }, []);
+  search.changes.value;
+  return /* @__PURE__ */ jsxs("div", {
+    class: "stack",
+    children: [
+      /* @__PURE__ */ jsx(SearchForm, {
+        search,
+        topic
+      }),
+      search.problem.value !== null && /* @__PURE__ */ jsx(Note, {
+        tone: "bad",
+        children: search.problem.value
+      }),
+      /* @__PURE__ */ jsxs(Panel, {
+        title: "Records",
+        flush: true,
+        aside: /* @__PURE__ */ jsx("span", {
+          role: search.isFollowing ? undefined : "status",
+          children: wordsFor(search)
+        }),
+        children: [
+          search.found.length > 0 ? /* @__PURE__ */ jsx(RecordTable, {
+            records: search.found
+          }) : /* @__PURE__ */ jsx(Nothing, {
+            search,
+            topic
+          }),
+          !search.isBusy.value && !search.isDone && !search.isFollowing && /* @__PURE__ */ jsx("div", {
+            class: "more",
+            children: /* @__PURE__ */ jsx("button", {
+              type: "button",
+              class: "button",
+              onClick: () => void search.resume(),
+              children: "Continue the search"
+            })
+          })
+        ]
+      })
+    ]
+  });
+}
+
+var FOR_EVER_MS = 32000000000000;
+function inWords({ name, value }) {
+  const amount = Number(value ?? NaN);
+  if (!Number.isInteger(amount) || amount < 1000)
+    return null;
+  if (name.endsWith(".ms"))
+    return amount > FOR_EVER_MS ? "for ever" : duration(amount);
+  return name.endsWith("bytes") ? bytes(amount) : null;
+}
+function EditConfig({ topic, config, onDone, onClose }) {
+  const value = useSignal(config.value ?? "");
+  const unset = useSignal(false);
+  const change = async () => {
+    const configs = { [config.name]: unset.value ? null : value.value };
+    await request("PATCH", path("topics", topic), { configs });
+    onDone();
+  };
+  return /* @__PURE__ */ jsxs(FormDialog, {
+    title: config.name,
+    action: "Set",
+    onSubmit: change,
+    onClose,
+    children: [
+      /* @__PURE__ */ jsx(TextField, {
+        label: "Value",
+        value,
+        disabled: unset.value
+      }),
+      config.source === "topic" && /* @__PURE__ */ jsx(Check, {
+        label: "Reset to default",
+        value: unset
+      })
+    ]
+  });
+}
+function MorePartitions({ topic, onClose }) {
+  const wanted = useSignal(String(topic.partitions.length + 1));
+  const grow = async () => {
+    await request("PATCH", path("topics", topic.name), { partitions: Number(wanted.value) });
+  };
+  return /* @__PURE__ */ jsxs(FormDialog, {
+    title: "More partitions",
+    action: "Add partitions",
+    ready: Number(wanted.value) > topic.partitions.length,
+    onSubmit: grow,
+    onClose,
+    children: [
+      /* @__PURE__ */ jsx("p", {
+        children: "Records that have the same key go to another partition from then on, so their order across the change is not kept. Partitions cannot be taken away again."
+      }),
+      /* @__PURE__ */ jsx(TextField, {
+        label: "New number of partitions",
+        type: "number",
+        min: topic.partitions.length + 1,
+        value: wanted
+      })
+    ]
+  });
+}
+var isOwn = ({ source }) => source === "topic";
+function ConfigTable({ topic, configs, edit }) {
+  return /* @__PURE__ */ jsx(ColumnTable, {
+    label: \`Configs of \${topic}\`,
+    rows: configs,
+    keyOf: ({ name }) => name,
+    columns: [
+      { head: "Config", class: "wrap", cell: ({ name }) => /* @__PURE__ */ jsx("code", {
+        children: name
+      }) },
+      {
+        head: "Value",
+        class: "wrap",
+        cell: (config) => /* @__PURE__ */ jsxs(Fragment, {
+          children: [
+            /* @__PURE__ */ jsx("code", {
+              children: config.value ?? UNKNOWN
+            }),
+            /* @__PURE__ */ jsx("span", {
+              class: "quiet words",
+              children: inWords(config)
+            })
+          ]
+        })
+      },
+      {
+        head: "From",
+        cell: (config) => isOwn(config) ? /* @__PURE__ */ jsx(Chip, {
+          tone: "accent",
+          children: "this topic"
+        }) : config.source
+      },
+      {
+        head: "Change",
+        class: "number",
+        isHeadHidden: true,
+        cell: (config) => !config.isReadOnly && /* @__PURE__ */ jsx("button", {
+          type: "button",
+          class: "button compact",
+          "aria-label": \`Change \${config.name}\`,
+          onClick: () => edit(config),
+          children: "Change"
+        })
+      }
+    ]
+  });
+}
+function TopicConfigs({ topic }) {
+  const { answer, problem, askAgain } = useAnswer(path("topics", topic.name), { after: layout.value });
+  const editing = useSignal(null);
+  const growing = useSignal(false);
+  const filter = useAddress("find");
+  const shown = (answer?.configs ?? []).filter(({ name }) => name.includes(filter.value.toLowerCase())).sort((a, b) => Number(isOwn(b)) - Number(isOwn(a)) || (a.name < b.name ? -1 : 1));
+  return /* @__PURE__ */ jsxs("div", {
+    class: "stack",
+    children: [
+      problem && /* @__PURE__ */ jsx(Note, {
+        tone: "bad",
+        children: problem
+      }),
+      editing.value !== null && /* @__PURE__ */ jsx(EditConfig, {
+        topic: topic.name,
+        config: editing.value,
+        onDone: askAgain,
+        onClose: () => editing.value = null
+      }),
+      growing.value && /* @__PURE__ */ jsx(MorePartitions, {
+        topic,
+        onClose: () => growing.value = false
+      }),
+      /* @__PURE__ */ jsxs("div", {
+        class: "row end",
+        children: [
+          /* @__PURE__ */ jsx(TextField, {
+            label: "Find",
+            type: "search",
+            value: filter,
+            placeholder: "part of a name",
+            class: "grow"
+          }),
+          /* @__PURE__ */ jsx("button", {
+            type: "button",
+            class: "button",
+            onClick: () => growing.value = true,
+            children: "More partitions"
+          })
+        ]
+      }),
+      /* @__PURE__ */ jsx(Panel, {
+        flush: true,
+        children: shown.length === 0 ? /* @__PURE__ */ jsx(Empty, {
+          title: answer === null ? "Asking the broker" : "No config has this in its name"
+        }) : /* @__PURE__ */ jsx(ConfigTable, {
+          topic: topic.name,
+          configs: shown,
+          edit: (config) => editing.value = config
+        })
+      })
+    ]
+  });
+}
+
+
+function parseConfigs(text) {
+  const configs = {};
+  for (const line of text.split(\`
+\`).map((one) => one.trim())) {
+    if (line === "")
+      continue;
+    const equals = line.indexOf("=");
+    if (equals < 1)
+      throw new Error(\`"\${line}" is not a config; wanted name=value\`);
+    configs[line.slice(0, equals).trim()] = line.slice(equals + 1).trim();
+  }
+  return configs;
+}
+function CreateTopic({ onClose }) {
+  const name = useSignal("");
+  const partitions = useSignal("3");
+  const live = brokerViews.value.filter(({ isFenced }) => !isFenced).length;
+  const replicas = useSignal(String(Math.max(1, Math.min(3, live))));
+  const configs = useSignal("");
+  const create = async () => {
+    await request("POST", path("topics", name.value), {
+      partitions: Number(partitions.value),
+      replicationFactor: Number(replicas.value),
+      configs: parseConfigs(configs.value)
+    });
+    goTo(["topics", name.value]);
+  };
+  return /* @__PURE__ */ jsxs(FormDialog, {
+    title: "Create a topic",
+    action: "Create",
+    ready: /^[\\w.-]{1,249}$/.test(name.value),
+    onSubmit: create,
+    onClose,
+    children: [
+      /* @__PURE__ */ jsx(TextField, {
+        label: "Name",
+        value: name,
+        required: true,
+        hint: "ASCII letters, digits, dots, underscores, hyphens"
+      }),
+      /* @__PURE__ */ jsxs("div", {
+        class: "row top",
+        children: [
+          /* @__PURE__ */ jsx(TextField, {
+            label: "Partitions",
+            type: "number",
+            min: 1,
+            value: partitions,
+            class: "grow",
+            hint: "The most consumers of a group that can share the topic"
+          }),
+          /* @__PURE__ */ jsx(TextField, {
+            label: "Replicas",
+            type: "number",
+            min: 1,
+            value: replicas,
+            class: "grow",
+            hint: live === 1 ? "One broker serves" : \`\${live} brokers serve\`
+          })
+        ]
+      }),
+      /* @__PURE__ */ jsx(TextArea, {
+        label: "Configs",
+        value: configs,
+        placeholder: "retention.ms=86400000",
+        hint: "One name=value per line; others keep their defaults"
+      })
+    ]
+  });
+}
+
+var MAX_ROWS = 300;
+var columns3 = [
+  {
+    id: "name",
+    head: "Topic",
+    value: ({ name }) => name,
+    cell: ({ name }) => /* @__PURE__ */ jsx("a", {
+      href: hrefOf(["topics", name]),
+      children: name
+    })
+  },
+  { id: "partitions", head: "Partitions", class: "number", value: ({ partitions }) => partitions.length },
+  { id: "replication", head: "Replicas", class: "number", value: ({ replication }) => replication },
+  {
+    id: "records",
+    head: "Records",
+    class: "number",
+    value: ({ records }) => records,
+    cell: ({ records }) => compact(records)
+  },
+  {
+    id: "size",
+    head: "Size",
+    class: "number",
+    value: ({ sizeBytes }) => sizeBytes,
+    cell: ({ sizeBytes }) => bytes(sizeBytes)
+  },
+  {
+    id: "in",
+    head: "In",
+    class: "number",
+    value: ({ name }) => latestRate(\`in:\${name}\`),
+    cell: ({ name }) => rate(latestRate(\`in:\${name}\`))
+  },
+  {
+    id: "health",
+    head: "Health",
+    value: ({ partitions }) => partitions.filter(({ health }) => health === "well").length,
+    cell: (topic) => /* @__PURE__ */ jsx(TopicHealth, {
+      topic
+    })
+  }
+];
+function TopicHealth({ topic: { partitions } }) {
+  const number = (health) => partitions.filter((one) => one.health === health).length;
+  const offline = number("offline");
+  if (offline > 0)
+    return /* @__PURE__ */ jsxs(Chip, {
+      tone: "bad",
+      children: [
+        plural(offline, "partition"),
+        " offline"
+      ]
+    });
+  const few = number("under-min-isr");
+  if (few > 0)
+    return /* @__PURE__ */ jsxs(Chip, {
+      tone: "bad",
+      children: [
+        few,
+        " below min.insync"
+      ]
+    });
+  const under = number("under-replicated");
+  if (under > 0)
+    return /* @__PURE__ */ jsxs(Chip, {
+      tone: "warn",
+      children: [
+        under,
+        " under-replicated"
+      ]
+    });
+  return /* @__PURE__ */ jsx(Chip, {
+    tone: "good",
+    children: "In sync"
+  });
+}
+function Topics() {
+  beat.value;
+  const filter = useAddress("find");
+  const internal = useAddressFlag("internal");
+  const creating = useSignal(false);
+  const all = topicViews.value;
+  const shown = all.filter(({ name, isInternal }) => (internal.value || !isInternal) && name.toLowerCase().includes(filter.value.toLowerCase()));
+  const isEmpty = layout.value !== null && all.every(({ isInternal }) => isInternal) && !internal.value;
+  return /* @__PURE__ */ jsxs(Fragment, {
+    children: [
+      /* @__PURE__ */ jsx(PageHead, {
+        title: "Topics",
+        lead: \`\${withInternal("topic", all)}.\`,
+        children: /* @__PURE__ */ jsx("button", {
+          type: "button",
+          class: "button main-action",
+          onClick: () => creating.value = true,
+          children: "Create a topic"
+        })
+      }),
+      creating.value && /* @__PURE__ */ jsx(CreateTopic, {
+        onClose: () => creating.value = false
+      }),
+      /* @__PURE__ */ jsxs("div", {
+        class: "stack",
+        children: [
+          /* @__PURE__ */ jsxs("div", {
+            class: "row end",
+            children: [
+              /* @__PURE__ */ jsx(TextField, {
+                label: "Find",
+                type: "search",
+                value: filter,
+                placeholder: "part of a name",
+                class: "grow"
+              }),
+              /* @__PURE__ */ jsx(Check, {
+                label: "Internal topics",
+                value: internal
+              })
+            ]
+          }),
+          isEmpty ? /* @__PURE__ */ jsx(FirstRecord, {}) : /* @__PURE__ */ jsx(Panel, {
+            flush: true,
+            children: shown.length === 0 ? /* @__PURE__ */ jsx(Empty, {
+              title: "No topic matches",
+              children: !internal.value && /* @__PURE__ */ jsx("p", {
+                class: "quiet",
+                children: 'Internal topics are searched when "Internal topics" is ticked.'
+              })
+            }) : /* @__PURE__ */ jsx(SortedTable, {
+              label: "Topics",
+              rows: shown,
+              keyOf: ({ name }) => name,
+              columns: columns3,
+              order: "name",
+              most: MAX_ROWS
+            })
+          }),
+          shown.length > MAX_ROWS && /* @__PURE__ */ jsxs("p", {
+            class: "quiet",
+            children: [
+              "The first ",
+              MAX_ROWS,
+              " of ",
+              count(shown.length),
+              " are shown; find the others by name."
+            ]
+          })
+        ]
+      })
+    ]
+  });
+}
+
+var tabs = [["", "Partitions"], ["records", "Records"], ["configs", "Configs"]];
+function Partitions2({ topic }) {
+  const readers = groupViews.value.filter(({ topics }) => topics.includes(topic.name));
+  return /* @__PURE__ */ jsxs("div", {
+    class: "stack",
+    children: [
+      /* @__PURE__ */ jsx(Panel, {
+        title: "Records a second",
+        aside: /* @__PURE__ */ jsx(SpanChoice, {}),
+        children: /* @__PURE__ */ jsx(Chart, {
+          title: \`Records a second of \${topic.name}\`,
+          format: (value) => rate(value),
+          height: 130,
+          lines: [
+            { series: \`in:\${topic.name}\`, label: "Produced", colour: "--water" },
+            ...readers.slice(0, 3).map(({ groupId }, index) => ({
+              series: \`out:\${topic.name}>\${groupId}\`,
+              label: groupId,
+              colour: ["--water-2", "--gold", "--good"][index]
+            }))
+          ]
+        })
+      }),
+      /* @__PURE__ */ jsx(RemoteFailures, {
+        topic
+      }),
+      /* @__PURE__ */ jsx(Panel, {
+        title: "Partitions",
+        flush: true,
+        children: /* @__PURE__ */ jsx(PartitionTable, {
+          topic
+        })
+      })
+    ]
+  });
+}
+function DeleteTopic({ topic: { name, records, sizeBytes }, onClose }) {
+  return /* @__PURE__ */ jsxs(DeleteDialog, {
+    title: "Delete this topic",
+    name,
+    address: path("topics", name),
+    list: "topics",
+    onClose,
+    children: [
+      "All ",
+      count(records),
+      " ",
+      "records (",
+      bytes(sizeBytes),
+      ") go away on every broker, and nothing brings them back. Producers that go on may create the topic anew, empty."
+    ]
+  });
+}
+function Topic() {
+  beat.value;
+  const [, name = "", tab = ""] = route.value.path;
+  const dialog = useSignal(null);
+  const topic = topicViews.value.find((one) => one.name === name);
+  const crumb = { label: "Topics", href: "#/topics" };
+  if (topic === undefined) {
+    return /* @__PURE__ */ jsxs(Fragment, {
+      children: [
+        /* @__PURE__ */ jsx(PageHead, {
+          title: name,
+          crumb
+        }),
+        /* @__PURE__ */ jsx(Panel, {
+          children: /* @__PURE__ */ jsx(Empty, {
+            title: layout.value === null ? "Loading" : "There is no such topic",
+            children: /* @__PURE__ */ jsx("p", {
+              class: "quiet",
+              children: "It may have been deleted, or its creation is still under way."
+            })
+          })
+        })
+      ]
+    });
+  }
+  const close = () => dialog.value = null;
+  return /* @__PURE__ */ jsxs(Fragment, {
+    children: [
+      /* @__PURE__ */ jsxs(PageHead, {
+        title: name,
+        crumb,
+        lead: /* @__PURE__ */ jsx(TopicHealth, {
+          topic
+        }),
+        children: [
+          /* @__PURE__ */ jsx("button", {
+            type: "button",
+            class: "button",
+            onClick: () => dialog.value = "produce",
+            children: "Send a record"
+          }),
+          !topic.isInternal && /* @__PURE__ */ jsx("button", {
+            type: "button",
+            class: "button danger",
+            onClick: () => dialog.value = "delete",
+            children: "Delete"
+          })
+        ]
+      }),
+      dialog.value === "produce" && /* @__PURE__ */ jsx(ProduceDialog, {
+        topic,
+        onClose: close
+      }),
+      dialog.value === "delete" && /* @__PURE__ */ jsx(DeleteTopic, {
+        topic,
+        onClose: close
+      }),
+      /* @__PURE__ */ jsx(Tabs, {
+        label: "Views of the topic",
+        items: tabs.map(([id, label]) => ({
+          label,
+          href: hrefOf(["topics", name, ...id === "" ? [] : [id]]),
+          on: tab === id
+        }))
+      }),
+      tab === "" && /* @__PURE__ */ jsxs("div", {
+        class: "stack",
+        children: [
+          /* @__PURE__ */ jsx(Figures, {
+            items: [
+              { label: "Records", value: compact(topic.records) },
+              { label: "Size, one copy", value: bytes(topic.sizeBytes) },
+              { label: "Partitions", value: topic.partitions.length },
+              { label: "Replicas", value: topic.replication },
+              { label: "In", value: rate(latestRate(\`in:\${name}\`)) }
+            ]
+          }),
+          /* @__PURE__ */ jsx(OpenTransactions, {
+            topic: name
+          }),
+          /* @__PURE__ */ jsx(Partitions2, {
+            topic
+          })
+        ]
+      }),
+      tab === "records" && /* @__PURE__ */ jsx(Records, {
+        topic
+      }, \`\${name}/\${visits.value}\`),
+      tab === "configs" && /* @__PURE__ */ jsx(TopicConfigs, {
+        topic
+      }, name)
+    ]
+  });
+}
+
+function Nowhere() {
+  return /* @__PURE__ */ jsxs(Fragment, {
+    children: [
+      /* @__PURE__ */ jsx(PageHead, {
+        title: "Nothing here"
+      }),
+      /* @__PURE__ */ jsx(Panel, {
+        children: /* @__PURE__ */ jsx(Empty, {
+          title: "This page does not exist",
+          children: /* @__PURE__ */ jsx("p", {
+            children: /* @__PURE__ */ jsx("a", {
+              href: "#/",
+              children: "Back to the overview"
+            })
+          })
+        })
+      })
+    ]
+  });
+}
+function Screen() {
+  const [place = "", name] = route.value.path;
+  switch (place) {
+    case "":
+      return /* @__PURE__ */ jsx(Overview, {});
+    case "brokers":
+      return /* @__PURE__ */ jsx(Brokers, {});
+    case "topics":
+      return name === undefined ? /* @__PURE__ */ jsx(Topics, {}) : /* @__PURE__ */ jsx(Topic, {});
+    case "groups":
+      return name === undefined ? /* @__PURE__ */ jsx(Groups, {}) : /* @__PURE__ */ jsx(Group, {});
+    case "flow":
+      return /* @__PURE__ */ jsx(Flow, {});
+    case "quorum":
+      return /* @__PURE__ */ jsx(Quorum, {});
+    case "manual":
+      return /* @__PURE__ */ jsx(Manual, {});
+    case "laboratory":
+      return /* @__PURE__ */ jsx(Laboratory, {});
+    default:
+      return /* @__PURE__ */ jsx(Nowhere, {});
+  }
+}
+function App() {
+  return /* @__PURE__ */ jsx(Frame, {
+    children: /* @__PURE__ */ jsx(Screen, {})
+  });
+}
+startTheme();
+followLocation();
+startLive();
+loadSession();
+render(/* @__PURE__ */ jsx(App, {}), document.body);
+`,
+  "app.css": `.uplot, .uplot *, .uplot *:before, .uplot *:after {
+  box-sizing: border-box;
+}
+
+.uplot {
+  width: min-content;
+  font-family: system-ui, -apple-system, BlinkMacSystemFont, Segoe UI, Roboto, Noto Sans, Ubuntu, Cantarell, Helvetica Neue, Arial, sans-serif, Apple Color Emoji, Segoe UI Emoji, Segoe UI Symbol, Noto Color Emoji;
+  line-height: 1.5;
+}
+
+.u-title {
+  text-align: center;
+  font-size: 18px;
+  font-weight: bold;
+}
+
+.u-wrap {
+  position: relative;
+  user-select: none;
+}
+
+.u-over, .u-under {
+  position: absolute;
+}
+
+.u-under {
+  overflow: hidden;
+}
+
+.uplot canvas {
+  display: block;
+  position: relative;
+  width: 100%;
+  height: 100%;
+}
+
+.u-axis {
+  position: absolute;
+}
+
+.u-legend {
+  text-align: center;
+  margin: auto;
+  font-size: 14px;
+}
+
+.u-inline {
+  display: block;
+}
+
+.u-inline * {
+  display: inline-block;
+}
+
+.u-inline tr {
+  margin-right: 16px;
+}
+
+.u-legend th {
+  font-weight: 600;
+}
+
+.u-legend th > * {
+  vertical-align: middle;
+  display: inline-block;
+}
+
+.u-legend .u-marker {
+  width: 1em;
+  height: 1em;
+  margin-right: 4px;
+  background-clip: padding-box !important;
+}
+
+.u-inline.u-live th:after {
+  content: ":";
+  vertical-align: middle;
+}
+
+.u-inline:not(.u-live) .u-value {
+  display: none;
+}
+
+.u-series > * {
+  padding: 4px;
+}
+
+.u-series th {
+  cursor: pointer;
+}
+
+.u-legend .u-off > * {
+  opacity: .3;
+}
+
+.u-select {
+  position: absolute;
+  pointer-events: none;
+  background: #00000012;
+}
+
+.u-cursor-x, .u-cursor-y {
+  position: absolute;
+  pointer-events: none;
+  will-change: transform;
+  top: 0;
+  left: 0;
+}
+
+.u-hz .u-cursor-x, .u-vt .u-cursor-y {
+  border-right: 1px dashed #607d8b;
+  height: 100%;
+}
+
+.u-hz .u-cursor-y, .u-vt .u-cursor-x {
+  border-bottom: 1px dashed #607d8b;
+  width: 100%;
+}
+
+.u-cursor-pt {
+  position: absolute;
+  pointer-events: none;
+  will-change: transform;
+  border: 0 solid;
+  border-radius: 50%;
+  top: 0;
+  left: 0;
+  background-clip: padding-box !important;
+}
+
+.u-axis.u-off, .u-select.u-off, .u-cursor-x.u-off, .u-cursor-y.u-off, .u-cursor-pt.u-off {
+  display: none;
+}
+
+:root {
+  --ground: var(--buncss-light, #eff4f4) var(--buncss-dark, #0b1417);
+  --surface: var(--buncss-light, #fff) var(--buncss-dark, #122024);
+  --sunken: var(--buncss-light, #e6eeee) var(--buncss-dark, #0e191d);
+  --line: var(--buncss-light, #d0dcdd) var(--buncss-dark, #24383e);
+  --line-strong: var(--buncss-light, #7d949a) var(--buncss-dark, #5f7a82);
+  --ink: var(--buncss-light, #0f2329) var(--buncss-dark, #e4eff1);
+  --ink-2: var(--buncss-light, #47606a) var(--buncss-dark, #9fb6bd);
+  --accent: var(--buncss-light, #0a6374) var(--buncss-dark, #62cbda);
+  --accent-ink: var(--buncss-light, #fff) var(--buncss-dark, #04252b);
+  --accent-soft: var(--buncss-light, #d7ecef) var(--buncss-dark, #143840);
+  --water: var(--buncss-light, #1390a5) var(--buncss-dark, #3fb6c8);
+  --water-2: var(--buncss-light, #6b5bd2) var(--buncss-dark, #a79bf5);
+  --gold: var(--buncss-light, #a86500) var(--buncss-dark, #f0b64e);
+  --good: var(--buncss-light, #14704a) var(--buncss-dark, #62d39a);
+  --good-soft: var(--buncss-light, #d9f0e4) var(--buncss-dark, #12372a);
+  --warn: var(--buncss-light, #8a5200) var(--buncss-dark, #f3bd5c);
+  --warn-soft: var(--buncss-light, #fbecd0) var(--buncss-dark, #3a2c10);
+  --bad: var(--buncss-light, #b3261e) var(--buncss-dark, #ff938a);
+  --bad-soft: var(--buncss-light, #fbe0dd) var(--buncss-dark, #43201d);
+  --shadow: 0 1px 2px var(--buncss-light, #0f23290f) var(--buncss-dark, #0006), 0 4px 16px var(--buncss-light, #0f23290a) var(--buncss-dark, #0000);
+  --radius: 10px;
+  --sans: system-ui, -apple-system, "Segoe UI", Roboto, "Helvetica Neue", sans-serif;
+  --mono: ui-monospace, "SF Mono", "Cascadia Mono", Menlo, Consolas, "DejaVu Sans Mono", monospace;
+  --buncss-light: initial;
+  --buncss-dark: ;
+  color-scheme: light dark;
+}
+
+@media (prefers-color-scheme: dark) {
+  :root {
+    --buncss-light: ;
+    --buncss-dark: initial;
+  }
+}
+
+:root[data-theme="light"] {
+  --buncss-light: initial;
+  --buncss-dark: ;
+  color-scheme: light;
+}
+
+:root[data-theme="dark"] {
+  --buncss-light: ;
+  --buncss-dark: initial;
+  color-scheme: dark;
+}
+
+*, *:before, *:after {
+  box-sizing: border-box;
+}
+
+html {
+  background: var(--ground);
+  -webkit-text-size-adjust: 100%;
+}
+
+body {
+  color: var(--ink);
+  font: 15px / 1.5 var(--sans);
+  font-variant-numeric: tabular-nums;
+  overflow-wrap: break-word;
+  margin: 0;
+}
+
+h1, h2, h3, p, ul, ol, dl, dd, figure, fieldset {
+  margin: 0;
+  padding: 0;
+}
+
+h1 {
+  letter-spacing: -.015em;
+  font-size: 24px;
+  font-weight: 650;
+  line-height: 1.2;
+}
+
+h1:focus {
+  outline: none;
+}
+
+h2 {
+  font-size: 15px;
+  font-weight: 620;
+  line-height: 1.3;
+}
+
+h3 {
+  font-size: 14px;
+  font-weight: 620;
+}
+
+ul, ol {
+  list-style: none;
+}
+
+fieldset {
+  border: 0;
+  min-width: 0;
+}
+
+a {
+  color: var(--accent);
+  text-underline-offset: 2px;
+}
+
+a:not(:hover) {
+  text-decoration-color: color-mix(in srgb, currentColor 40%, transparent);
+}
+
+code, pre, .mono {
+  font-family: var(--mono);
+  font-size: .92em;
+}
+
+pre {
+  white-space: pre-wrap;
+  overflow-wrap: anywhere;
+  margin: 0;
+}
+
+:focus-visible {
+  outline: 2px solid var(--accent);
+  outline-offset: 2px;
+  border-radius: 4px;
+}
+
+button, input, select, textarea {
+  font: inherit;
+  color: inherit;
+}
+
+.hidden {
+  position: absolute;
+  overflow: hidden;
+  clip-path: inset(50%);
+  white-space: nowrap;
+  width: 1px;
+  height: 1px;
+  margin: -1px;
+}
+
+.quiet {
+  color: var(--ink-2);
+}
+
+.small {
+  font-size: 13px;
+}
+
+@media (prefers-reduced-motion: reduce) {
+  *, *:before, *:after {
+    animation: none !important;
+    transition: none !important;
+  }
+}
+
+.frame {
+  display: grid;
+  grid-template-columns: 208px minmax(0, 1fr);
+  min-height: 100vh;
+}
+
+.skip {
+  position: absolute;
+  background: var(--accent);
+  color: var(--accent-ink);
+  z-index: 10;
+  border-radius: 6px;
+  padding: 8px 14px;
+  top: -60px;
+  left: 8px;
+}
+
+.skip:focus {
+  top: 8px;
+}
+
+.side {
+  position: sticky;
+  display: flex;
+  border-right: 1px solid var(--line);
+  background: var(--surface);
+  flex-direction: column;
+  gap: 20px;
+  height: 100vh;
+  padding: 20px 14px 16px;
+  top: 0;
+}
+
+.brand {
+  display: flex;
+  letter-spacing: -.02em;
+  color: var(--ink);
+  text-decoration: none;
+  align-items:  center;
+  gap: 10px;
+  padding: 0 8px;
+  font-size: 19px;
+  font-weight: 680;
+}
+
+.brand img {
+  width: 28px;
+  height: 28px;
+}
+
+.nav ul {
+  display: grid;
+  gap: 2px;
+}
+
+.nav a {
+  display: flex;
+  color: var(--ink-2);
+  text-decoration: none;
+  border-radius: 8px;
+  align-items:  center;
+  gap: 11px;
+  padding: 8px 10px;
+  font-weight: 520;
+}
+
+.nav a:hover {
+  background: var(--sunken);
+  color: var(--ink);
+}
+
+.nav a[aria-current] {
+  background: var(--accent-soft);
+  color: var(--accent);
+}
+
+.nav svg {
+  flex: none;
+  width: 18px;
+  height: 18px;
+}
+
+.side footer {
+  display: grid;
+  color: var(--ink-2);
+  gap: 10px;
+  margin-top: auto;
+  padding: 0 8px;
+  font-size: 12.5px;
+}
+
+.main {
+  width: 100%;
+  min-width: 0;
+  max-width: 1760px;
+  padding: 24px clamp(16px, 2.4vw, 40px) 64px;
+}
+
+.lost {
+  display: flex;
+  background: var(--warn-soft);
+  color: var(--warn);
+  border-radius: 8px;
+  align-items:  center;
+  gap: 10px;
+  margin-bottom: 16px;
+  padding: 10px 14px;
+  font-weight: 540;
+}
+
+.page-head {
+  display: flex;
+  flex-wrap: wrap;
+  justify-content: space-between;
+  align-items:  end;
+  gap: 8px 20px;
+  margin-bottom: 20px;
+}
+
+.page-head p {
+  color: var(--ink-2);
+  text-wrap: pretty;
+  max-width: 100ch;
+  margin-top: 4px;
+}
+
+.crumb {
+  font-size: 13px;
+}
+
+.actions {
+  display: flex;
+  flex-wrap: wrap;
+  gap: 8px;
+}
+
+@media (max-width: 799px) {
+  .frame {
+    display: block;
+    padding-bottom: 64px;
+  }
+
+  .side {
+    position: static;
+    border-right: 0;
+    border-bottom: 1px solid var(--line);
+    flex-direction: row;
+    align-items:  center;
+    height: auto;
+    padding: 10px 16px;
+  }
+
+  .brand {
+    padding: 0;
+  }
+
+  .side footer {
+    display: flex;
+    align-items:  center;
+    margin: 0 0 0 auto;
+    padding: 0;
+  }
+
+  .side footer .of-cluster {
+    display: none;
+  }
+
+  .nav {
+    position: fixed;
+    z-index: 5;
+    background: var(--surface);
+    border-top: 1px solid var(--line);
+    padding-bottom: env(safe-area-inset-bottom);
+    inset: auto 0 0;
+  }
+
+  .nav ul {
+    display: flex;
+    gap: 0;
+  }
+
+  .nav li {
+    flex: 1 1 0;
+    min-width: 0;
+  }
+
+  .nav a {
+    border-radius: 0;
+    flex-direction: column;
+    gap: 3px;
+    padding: 8px 0 7px;
+    font-size: 11px;
+    line-height: 1.2;
+  }
+
+  .nav a[aria-current] {
+    box-shadow: inset 0 2px 0 var(--accent);
+    background: none;
+  }
+
+  .main {
+    padding-top: 16px;
+  }
+
+  h1 {
+    font-size: 21px;
+  }
+}
+
+@media (max-width: 420px) {
+  .nav a {
+    font-size: 10px;
+  }
+}
+
+.panel {
+  background: var(--surface);
+  border: 1px solid var(--line);
+  border-radius: var(--radius);
+  box-shadow: var(--shadow);
+  min-width: 0;
+}
+
+.panel > header {
+  display: flex;
+  flex-wrap: wrap;
+  justify-content: space-between;
+  align-items: baseline;
+  gap: 4px 16px;
+  padding: 14px 16px 0;
+}
+
+.panel > .body {
+  padding: 12px 16px 16px;
+}
+
+.panel > .flush {
+  padding-top: 10px;
+}
+
+.grid {
+  display: grid;
+  grid-template-columns: repeat(auto-fit, minmax(min(100%, 440px), 1fr));
+  gap: 16px;
+}
+
+.stack {
+  display: grid;
+  grid-template-columns: minmax(0, 1fr);
+  gap: 16px;
+}
+
+.row {
+  display: flex;
+  flex-wrap: wrap;
+  align-items:  center;
+  gap: 8px 12px;
+}
+
+.row.end {
+  align-items:  end;
+}
+
+.row.top {
+  align-items:  start;
+}
+
+.button {
+  display: inline-flex;
+  border: 1px solid var(--line-strong);
+  background: var(--surface);
+  color: var(--ink);
+  text-decoration: none;
+  cursor: pointer;
+  border-radius: 8px;
+  justify-content: center;
+  align-items:  center;
+  gap: 7px;
+  min-height: 36px;
+  padding: 5px 14px;
+  font-weight: 540;
+}
+
+.button:hover:not(:disabled) {
+  background: var(--sunken);
+}
+
+.button:disabled {
+  opacity: .55;
+  cursor: not-allowed;
+}
+
+.button.main-action {
+  background: var(--accent);
+  border-color: var(--accent);
+  color: var(--accent-ink);
+}
+
+.button.main-action:hover:not(:disabled) {
+  background: color-mix(in srgb, var(--accent) 88%, var(--ink));
+}
+
+.button.danger {
+  border-color: var(--bad);
+  color: var(--bad);
+}
+
+.button.danger.main-action {
+  background: var(--bad);
+  color: var(--surface);
+}
+
+.button.compact {
+  min-height: 30px;
+  padding: 2px 10px;
+  font-size: 13px;
+}
+
+.field {
+  display: grid;
+  gap: 4px;
+  min-width: 0;
+}
+
+.field > label, .field > .label {
+  font-size: 13px;
+  font-weight: 560;
+}
+
+.field .hint {
+  color: var(--ink-2);
+  font-size: 12.5px;
+}
+
+.input {
+  border: 1px solid var(--line-strong);
+  background: var(--surface);
+  border-radius: 8px;
+  width: 100%;
+  min-height: 36px;
+  padding: 6px 10px;
+}
+
+.input::placeholder {
+  color: var(--ink-2);
+  opacity: 1;
+}
+
+textarea.input {
+  font-family: var(--mono);
+  resize: vertical;
+  min-height: 110px;
+  font-size: 13px;
+}
+
+.header-row {
+  display: grid;
+  grid-template-columns: minmax(0, 2fr) minmax(0, 3fr) auto;
+  align-items:  center;
+  gap: 6px;
+}
+
+.field.narrow {
+  width: 130px;
+}
+
+.field.grow {
+  flex: 180px;
+}
+
+.check {
+  display: inline-flex;
+  align-items:  center;
+  gap: 8px;
+  min-height: 30px;
+}
+
+.check input {
+  accent-color: var(--accent);
+  width: 17px;
+  height: 17px;
+}
+
+.scroll {
+  position: relative;
+  overflow-x: auto;
+}
+
+table {
+  border-collapse: collapse;
+  width: 100%;
+  font-size: 14px;
+}
+
+th {
+  text-align: left;
+  color: var(--ink-2);
+  border-bottom: 1px solid var(--line);
+  white-space: nowrap;
+  padding: 7px 12px;
+  font-size: 12.5px;
+  font-weight: 560;
+}
+
+td {
+  border-bottom: 1px solid var(--line);
+  vertical-align: middle;
+  white-space: nowrap;
+  padding: 8px 12px;
+}
+
+td .words {
+  display: block;
+  font-family: var(--sans);
+}
+
+td.wrap {
+  white-space: normal;
+  overflow-wrap: anywhere;
+  min-width: 130px;
+}
+
+tr:last-child > td {
+  border-bottom: 0;
+}
+
+th:first-child, td:first-child {
+  padding-left: 16px;
+}
+
+th:last-child, td:last-child {
+  padding-right: 16px;
+}
+
+td.number, th.number {
+  text-align: right;
+}
+
+tbody tr:hover > td {
+  background: color-mix(in srgb, var(--sunken) 55%, transparent);
+}
+
+.sort {
+  font: inherit;
+  color: inherit;
+  cursor: pointer;
+  background: none;
+  border: 0;
+  padding: 0;
+}
+
+.sort[data-on]:after {
+  content: " ▾";
+}
+
+.sort[data-on="up"]:after {
+  content: " ▴";
+}
+
+.chip {
+  display: inline-flex;
+  background: var(--sunken);
+  color: var(--ink-2);
+  white-space: nowrap;
+  border-radius: 99px;
+  align-items:  center;
+  gap: 6px;
+  padding: 1px 9px;
+  font-size: 12.5px;
+  font-weight: 560;
+}
+
+.chip:before {
+  content: "";
+  background: currentColor;
+  border-radius: 50%;
+  width: 7px;
+  height: 7px;
+}
+
+.chip.plain:before {
+  display: none;
+}
+
+.chip.good {
+  background: var(--good-soft);
+  color: var(--good);
+}
+
+.chip.warn {
+  background: var(--warn-soft);
+  color: var(--warn);
+}
+
+.chip.bad {
+  background: var(--bad-soft);
+  color: var(--bad);
+}
+
+.chip.accent {
+  background: var(--accent-soft);
+  color: var(--accent);
+}
+
+.note {
+  background: var(--sunken);
+  border-radius: 8px;
+  padding: 10px 14px;
+}
+
+.note.bad {
+  background: var(--bad-soft);
+  color: var(--bad);
+}
+
+.note.good {
+  background: var(--good-soft);
+  color: var(--good);
+}
+
+.empty {
+  display: grid;
+  gap: 12px;
+  max-width: 74ch;
+  padding: 24px 16px;
+}
+
+.panel > .body > .empty {
+  padding: 8px 0;
+}
+
+.empty pre {
+  background: var(--sunken);
+  font-family: var(--mono);
+  border-radius: 8px;
+  padding: 12px 14px;
+  font-size: 13px;
+}
+
+.figures {
+  display: flex;
+  overflow: hidden;
+  background: var(--line);
+  border: 1px solid var(--line);
+  border-radius: var(--radius);
+  box-shadow: var(--shadow);
+  flex-wrap: wrap;
+  gap: 1px;
+}
+
+.figures > div {
+  background: var(--surface);
+  flex: 140px;
+  padding: 12px 16px;
+}
+
+.figures dt {
+  color: var(--ink-2);
+  font-size: 12.5px;
+}
+
+.figures dd {
+  letter-spacing: -.01em;
+  font-size: 21px;
+  font-weight: 620;
+  line-height: 1.3;
+}
+
+.figures dd.bad {
+  color: var(--bad);
+}
+
+.figures dd.warn {
+  color: var(--warn);
+}
+
+.figures dd.words {
+  font-size: 16px;
+  line-height: 1.7;
+}
+
+.figures dd small {
+  color: var(--ink-2);
+  letter-spacing: 0;
+  font-size: 13px;
+  font-weight: 450;
+}
+
+.facts {
+  display: grid;
+  grid-template-columns: auto minmax(0, 1fr);
+  gap: 6px 16px;
+  font-size: 14px;
+}
+
+.facts dt {
+  color: var(--ink-2);
+}
+
+.legend {
+  display: flex;
+  color: var(--ink-2);
+  flex-wrap: wrap;
+  gap: 4px 16px;
+  font-size: 13px;
+}
+
+.legend b {
+  color: var(--ink);
+  font-weight: 600;
+}
+
+.legend i {
+  display: inline-block;
+  border-radius: 3px;
+  width: 10px;
+  height: 10px;
+  margin-right: 6px;
+}
+
+.chart {
+  overflow: hidden;
+  min-width: 0;
+  margin: 8px 0 -8px -10px;
+}
+
+.chart .u-cursor-x {
+  border-color: var(--line-strong);
+}
+
+.bar {
+  background: var(--sunken);
+  overflow: hidden;
+  border-radius: 3px;
+  min-width: 60px;
+  height: 6px;
+}
+
+.bar > span {
+  display: block;
+  background: var(--water);
+  border-radius: 3px;
+  height: 100%;
+}
+
+.bar.warn > span {
+  background: var(--gold);
+}
+
+dialog {
+  border: 1px solid var(--line);
+  background: var(--surface);
+  color: var(--ink);
+  border-radius: 14px;
+  width: min(560px, 100vw - 24px);
+  max-height: calc(100vh - 32px);
+  padding: 0;
+  box-shadow: 0 20px 70px #0006;
+}
+
+dialog.wide {
+  width: min(860px, 100vw - 24px);
+}
+
+dialog::backdrop {
+  background: #061013a6;
+}
+
+dialog form {
+  display: grid;
+  gap: 16px;
+  padding: 20px;
+}
+
+dialog h2 {
+  font-size: 18px;
+}
+
+dialog .actions {
+  justify-content: flex-end;
+}
+
+.tabs {
+  display: flex;
+  border-bottom: 1px solid var(--line);
+  overflow-x: auto;
+  gap: 4px;
+  margin-bottom: 16px;
+}
+
+.tabs a {
+  color: var(--ink-2);
+  text-decoration: none;
+  white-space: nowrap;
+  border-bottom: 2px solid #0000;
+  padding: 8px 12px;
+  font-weight: 540;
+}
+
+.tabs a[aria-current] {
+  color: var(--accent);
+  border-bottom-color: var(--accent);
+}
+
+.tabs a:focus-visible {
+  outline-offset: -3px;
+}
+
+@media (max-width: 799px) {
+  th, td {
+    padding-left: 8px;
+    padding-right: 8px;
+  }
+
+  table:not(.records) td:first-child:not(.number) {
+    white-space: normal;
+    overflow-wrap: break-word;
+    max-width: 40vw;
+  }
+}
+
+.spans {
+  display: inline-flex;
+  border: 1px solid var(--line-strong);
+  overflow: hidden;
+  border-radius: 8px;
+}
+
+.spans button {
+  background: var(--surface);
+  color: var(--ink-2);
+  cursor: pointer;
+  border: 0;
+  padding: 3px 10px;
+  font-size: 13px;
+}
+
+.spans button[aria-pressed="true"] {
+  background: var(--accent-soft);
+  color: var(--accent);
+  font-weight: 600;
+}
+
+.spans button:focus-visible {
+  outline-offset: -2px;
+}
+
+.bar-cell {
+  width: 30%;
+}
+
+.racks {
+  display: flex;
+  flex-wrap: wrap;
+  gap: 16px;
+}
+
+.rack {
+  border: 1px dashed var(--line-strong);
+  border-radius: 14px;
+  flex: 280px;
+  min-width: 0;
+  padding: 12px;
+}
+
+.rack > h2 {
+  color: var(--ink-2);
+  margin: 0 4px 10px;
+  font-size: 13px;
+}
+
+.rack-brokers {
+  display: grid;
+  grid-template-columns: repeat(auto-fit, minmax(min(100%, 260px), 1fr));
+  gap: 12px;
+}
+
+.broker {
+  display: grid;
+  background: var(--surface);
+  border: 1px solid var(--line);
+  border-radius: var(--radius);
+  box-shadow: var(--shadow);
+  align-content:  start;
+  gap: 12px;
+  padding: 14px 16px;
+}
+
+.broker.fenced {
+  border-color: var(--bad);
+}
+
+.broker-name {
+  margin-right: auto;
+  font-size: 17px;
+}
+
+.broker-figures {
+  display: flex;
+  gap: 22px;
+}
+
+.broker-figures dt {
+  color: var(--ink-2);
+  font-size: 12.5px;
+}
+
+.broker-figures dd {
+  font-size: 19px;
+  font-weight: 620;
+}
+
+.broker-figures dd small {
+  display: block;
+  color: var(--ink-2);
+  font-size: 12.5px;
+  font-weight: 450;
+}
+
+.disks {
+  display: grid;
+  gap: 6px;
+}
+
+.broker-figures .warn dd {
+  color: var(--warn);
+}
+
+.gates {
+  display: flex;
+  flex-wrap: wrap;
+  gap: 3px;
+}
+
+.gate {
+  display: inline-grid;
+  border: 1.5px solid var(--water);
+  color: var(--ink);
+  border-radius: 4px;
+  place-items:  center;
+  min-width: 24px;
+  height: 20px;
+  padding: 0 4px;
+  font-size: 11.5px;
+  line-height: 1;
+}
+
+.gate.leader {
+  background: var(--accent);
+  border-color: var(--accent);
+  color: var(--accent-ink);
+  font-weight: 600;
+}
+
+.gate.behind {
+  border: 1.5px dashed var(--warn);
+  color: var(--warn);
+  background: var(--warn-soft);
+}
+
+.gate.offline {
+  background: var(--bad);
+  border-color: var(--bad);
+  color: var(--surface);
+}
+
+.map-legend {
+  padding: 0 16px 10px;
+}
+
+.map .gates {
+  min-width: 110px;
+}
+
+.records tr.record {
+  cursor: pointer;
+}
+
+.records .clip {
+  overflow: hidden;
+  text-overflow: ellipsis;
+  white-space: nowrap;
+  max-width: 200px;
+}
+
+.records .clip.value {
+  width: 55%;
+  min-width: 220px;
+  max-width: 0;
+}
+
+.expand {
+  cursor: pointer;
+  background: none;
+  border: 0;
+  width: 28px;
+  height: 24px;
+  margin: -2px 0;
+}
+
+tr.open > td {
+  border-bottom-color: #0000;
+}
+
+tr.detail > td {
+  white-space: normal;
+  padding: 4px 16px 18px 52px;
+}
+
+tr.detail pre {
+  overflow: auto;
+  background: var(--sunken);
+  border-radius: 8px;
+  max-height: 420px;
+  padding: 10px 12px;
+}
+
+.json .name {
+  color: var(--accent);
+}
+
+.json .text {
+  color: var(--good);
+}
+
+.json .number, .json .word {
+  color: var(--gold);
+}
+
+.more {
+  border-top: 1px solid var(--line);
+  padding: 12px 16px;
+}
+
+.flow-place {
+  min-height: 120px;
+}
+
+.flow {
+  display: block;
+  overflow: visible;
+}
+
+.flow text {
+  fill: var(--ink);
+  font-size: 13px;
+}
+
+.flow-name {
+  font-weight: 600;
+}
+
+.flow-rate {
+  fill: var(--ink-2);
+}
+
+.band {
+  fill: none;
+  stroke: var(--water);
+  opacity: .24;
+}
+
+.band.idle {
+  stroke: var(--line-strong);
+  stroke-dasharray: 2 5;
+  opacity: .6;
+}
+
+.drops {
+  fill: none;
+  stroke: var(--water);
+  stroke-linecap: round;
+  stroke-dasharray: 1 23;
+  animation: 1.6s linear infinite drift;
+}
+
+.drops.fast {
+  animation-duration: .8s;
+}
+
+@keyframes drift {
+  to {
+    stroke-dashoffset: -24;
+  }
+}
+
+.flow-producers {
+  fill: var(--accent);
+}
+
+.flow-topic, .flow-group {
+  cursor: pointer;
+}
+
+.flow-topic rect {
+  fill: var(--water);
+}
+
+.flow-group rect {
+  fill: var(--water-2);
+}
+
+.flow-words {
+  display: grid;
+  gap: 6px;
+}
+
+@media (max-width: 799px) {
+  .bar-cell {
+    display: none;
+  }
+
+  .records, .records tbody, .records tr.detail, .records tr.detail > td {
+    display: block;
+  }
+
+  .records thead {
+    display: none;
+  }
+
+  .records tr.record {
+    display: grid;
+    grid-template-columns: 40px auto auto minmax(0, 1fr);
+    border-bottom: 1px solid var(--line);
+    padding: 6px 0;
+  }
+
+  .records tr.record > td {
+    text-align: left;
+    border: 0;
+    padding: 1px 8px 1px 0;
+  }
+
+  .records tr.record > td:first-child {
+    padding-left: 8px;
+  }
+
+  .records tr.record > .number, .records tr.record > .time {
+    color: var(--ink-2);
+    font-size: 12.5px;
+  }
+
+  .records tr.record > .partition:after {
+    content: " /";
+  }
+
+  .records tr.record > .clip, .records tr.record > .clip.value {
+    grid-column: 2 / -1;
+    width: auto;
+    min-width: 0;
+    max-width: none;
+  }
+
+  .records tr.record > .clip:before {
+    font-family: var(--sans);
+    color: var(--ink-2);
+    content: "Value";
+    margin-right: 8px;
+    font-size: 12.5px;
+  }
+
+  .records tr.record > .clip.key:before {
+    content: "Key";
+  }
+
+  tr.detail > td {
+    padding-left: 16px;
+  }
+}
+
+.prose {
+  display: grid;
+  grid-template-columns: minmax(0, 1fr);
+  gap: 14px;
+}
+
+.prose > p, .prose > ul, .prose > ol {
+  max-width: 90ch;
+}
+
+.prose h2, .prose h3 {
+  margin-top: 14px;
+}
+
+.prose li {
+  margin: 4px 0 4px 22px;
+}
+
+.prose li > * + * {
+  margin-top: 8px;
+}
+
+.prose pre {
+  overflow-x: auto;
+  white-space: pre;
+  background: var(--sunken);
+  border-radius: 6px;
+  padding: 10px 12px;
+}
+
+.prose td {
+  vertical-align: top;
+  white-space: normal;
+}
+
+
+`,
+  "icon.svg": `<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 32 32">
+  <rect width="32" height="32" rx="7" fill="#0b5563" />
+  <path d="M9 6v20M23 6v20" stroke="#e8f6f7" stroke-width="2.6" stroke-linecap="round" />
+  <path d="M9 9h14v8H9z" fill="#f2b84b" />
+  <path d="M5 22c3-2.4 5-2.4 8 0s5 2.4 8 0 4-2.2 6-1" fill="none" stroke="#7fd6e0" stroke-width="2.6"
+    stroke-linecap="round" />
+</svg>`,
+  "index.html": `<!doctype html>
+<html lang="en">
+  <head>
+    <meta charset="utf-8">
+    <title>Sluice</title>
+    <meta name="viewport" content="width=device-width, initial-scale=1">
+    <meta name="color-scheme" content="light dark">
+    <link rel="icon" href="assets/icon.svg" type="image/svg+xml">
+    <link rel="stylesheet" href="assets/app.css">
+    <script type="module" src="assets/app.js"></script>
+  </head>
+  <body>
+    <noscript>The dashboard needs JavaScript. The same facts are at /metrics, /health and /cluster/status.</noscript>
+  </body>
+</html>
+`,
 };

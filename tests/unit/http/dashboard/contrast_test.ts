@@ -53,9 +53,9 @@ Deno.test("texts have a contrast of 4.5 on their grounds, in light and in dark",
 });
 
 Deno.test("both ways to dark have the same colours, which a canvas knows, too", () => {
-  const [, sheet = ""] = Object.entries(bundle).find(([name]) => name.endsWith(".css"))!;
+  const sheet = bundle["app.css"]!.replaceAll(/\s|"|;(?=\s*\})/g, "");
   assert.doesNotMatch(sheet, /light-dark\(/);
-  const dark = "--buncss-light: ;--buncss-dark:initial";
-  assert(sheet.includes(`@media (prefers-color-scheme:dark){:root{${dark}}}`));
+  const dark = "--buncss-light:;--buncss-dark:initial";
+  assert(sheet.includes(`@media(prefers-color-scheme:dark){:root{${dark}}}`));
   assert(sheet.includes(`:root[data-theme=dark]{${dark};color-scheme:dark}`));
 });
