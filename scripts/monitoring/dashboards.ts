@@ -17,7 +17,7 @@ const top = (count: number, expr: string) => `topk(${count}, ${expr})`;
 const cluster: Dashboard = {
   uid: "sluice-cluster",
   title: "Sluice / Cluster",
-  description: "Whether the cluster is well, and what goes through it.",
+  description: "The health and traffic of the cluster.",
   rows: [
     {
       title: "At a glance",
@@ -64,7 +64,7 @@ const cluster: Dashboard = {
     {
       title: "Health and metadata",
       panels: [
-        table("Checks that fail", "none", `sluice_node_check_up{${NODE}} == 0`),
+        table("Failing checks", "none", `sluice_node_check_up{${NODE}} == 0`),
         table("Nodes", "none", `sluice_node_info{${NODE}}`),
         lines(
           "Epoch of the metadata quorum",
@@ -80,7 +80,7 @@ const cluster: Dashboard = {
           `rate(sluice_quorum_high_watermark{${NODE}}[$__rate_interval])`,
           "{{instance}}",
         ]),
-        lines("Not in force yet", "none", [
+        lines("Not applied yet", "none", [
           sum("sluice_quorum_apply_lag_records", "instance"),
           "{{instance}}",
         ]),
@@ -146,7 +146,7 @@ const performance: Dashboard = {
           [rate("sluice_protocol_errors_total"), "protocol errors"],
         ),
         lines(
-          "Held back for quotas",
+          "Throttled by quotas",
           "cps",
           [rate("sluice_throttled_transfers_total", "quota"), "{{quota}}"],
         ),
@@ -193,7 +193,7 @@ const storage: Dashboard = {
         ),
         number("Directories that refuse producers", "none", sum("sluice_log_directory_full"), 1),
         number("Failed directories", "none", sum("sluice_log_directory_offline"), 1),
-        number("Replicas that cannot be used", "none", sum("sluice_broker_offline_replicas"), 1),
+        number("Offline replicas", "none", sum("sluice_broker_offline_replicas"), 1),
       ],
     },
     {
@@ -207,7 +207,7 @@ const storage: Dashboard = {
           sum("sluice_disk_free_bytes", "instance, directory"),
           "{{instance}} {{directory}}",
         ]),
-        lines("Full in, at the pace of the last hour", "s", [
+        lines("Time until full, from the last hour", "s", [
           `sluice_disk_free_bytes{${NODE}} / clamp_min(-deriv(sluice_disk_free_bytes{${NODE}}[1h]), 1)`,
           "{{instance}} {{directory}}",
         ]),
@@ -246,7 +246,7 @@ const replication: Dashboard = {
         number("At min ISR", "none", sum("sluice_broker_at_min_isr_partitions"), 1),
         number("Below min ISR", "none", sum("sluice_broker_under_min_isr_partitions"), 1),
         number("Moving", "none", sum("sluice_broker_reassigning_partitions")),
-        number("Not led by the preferred", "none", `max (sluice_controller_not_preferred_leaders{${NODE}})`),
+        number("Non-preferred leaders", "none", `max (sluice_controller_not_preferred_leaders{${NODE}})`),
         number(
           "Unclean elections, 1 h",
           "none",

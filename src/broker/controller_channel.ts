@@ -98,7 +98,7 @@ export class ControllerChannel {
     const deadlineMs = clock.monotonicMs() + (options.timeoutMs ?? requestTimeoutMs);
     for (let backoffMs = FIRST_BACKOFF_MS;; backoffMs = Math.min(backoffMs * 2, MAX_BACKOFF_MS)) {
       const link = this.#connect();
-      let reason: unknown = "no controller is known yet";
+      let reason: unknown = "the controller is unknown";
       if (link !== null) {
         let connection: ClientConnection | undefined;
         try {
@@ -108,7 +108,7 @@ export class ControllerChannel {
             const response = await send(connection, timeoutMs);
             if (!isNotController(response)) return response;
             reason = "it is not the active controller";
-          } else reason = "the connection took too long";
+          } else reason = "connection timeout";
         } catch (error) {
           reason = error;
           if (connection === undefined) this.#drop(link);
@@ -116,9 +116,12 @@ export class ControllerChannel {
         }
       }
       if (this.#closed || clock.monotonicMs() + backoffMs > Math.min(deadlineMs, leaderlessMs)) {
-        throw new NetworkError("timeout", `ask the controller (${name}): ${messageOf(reason)}`);
+        throw new NetworkError("timeout", `${name} request to the controller failed: ${messageOf(reason)}`);
       }
-      this.#options.logger.debug("asking the controller again", { api: name, reason: messageOf(reason) });
+      this.#options.logger.debug("retrying a request to the controller", {
+        api: name,
+        reason: messageOf(reason),
+      });
       if (!this.#hasMoved(link)) await this.#pause(backoffMs);
     }
   }
@@ -208,7 +211,7 @@ export class ControllerChannel {
   #drop(link: Link): void {
     if (this.#link === link) this.#link = undefined;
     this.#left.delete(link);
-    link.giveUp(new NetworkError("closed", "another controller is asked"));
+    link.giveUp(new NetworkError("closed", "switching to another controller"));
   }
 }
 

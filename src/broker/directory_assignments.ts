@@ -131,13 +131,15 @@ export class DirectoryAssignments {
     try {
       const { errorCode } = await channel.send(assignReplicasToDirs, { brokerId, brokerEpoch, directories });
       if (errorCode === ErrorCode.NONE) return true;
-      logger.debug("the controller did not take the directories of replicas", {
+      logger.debug("the controller rejected the assignment of replicas to directories", {
         reason: errorInfo(errorCode).name,
       });
       // Older feature levels have no directory ids.
       return errorCode === ErrorCode.UNSUPPORTED_VERSION;
     } catch (error) {
-      logger.debug("could not tell the directories of replicas", { reason: messageOf(error) });
+      logger.debug("failed to report the directories of replicas to the controller", {
+        reason: messageOf(error),
+      });
       return false;
     }
   }

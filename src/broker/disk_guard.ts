@@ -84,10 +84,10 @@ export class DiskGuard {
       if (guarded.isFull === wasFull) return;
       this.#parts.onChange?.();
       const fields = { directory, freeBytes, reservedBytes: Math.round(reserved) };
-      if (guarded.isFull) logger.warn("the disk is nearly full: producers are refused", fields);
-      else logger.warn("the disk has space again: producers are admitted", fields);
+      if (guarded.isFull) logger.warn("the disk is nearly full: produce requests are rejected", fields);
+      else logger.warn("the disk has free space again: produce requests are accepted", fields);
     } catch (error) {
-      logger.warn("could not see how full the disk is", { directory, reason: messageOf(error) });
+      logger.warn("failed to read the disk usage", { directory, reason: messageOf(error) });
     }
   }
 }

@@ -71,7 +71,7 @@ async function sendEnvelope<A extends Api>(
   // Another controller is tried then.
   if (errorCode === ErrorCode.NOT_CONTROLLER) return { errorCode } as unknown as Decoded<A["response"]>;
   if (responseData === null) {
-    const reason = `The controller takes no forwarded requests from this broker: ${
+    const reason = `The controller rejects forwarded requests from this broker: ${
       errorInfo(errorCode).name
     }.`;
     const error = { errorCode: ErrorCode.UNKNOWN_SERVER_ERROR, errorMessage: reason };

@@ -66,8 +66,8 @@ const DUPLICATE_ID_TIMEOUTS = 1.2;
 
 function idIsTaken(id: number): UsageError {
   return new UsageError(
-    `node.id: ${id} is taken: another broker is registered with it, and alive; give this node another id, or stop ` +
-      `the other one first`,
+    `node.id: ${id} is in use by another running broker; give this node another id, or stop the other ` +
+      "broker first",
   );
 }
 
@@ -190,7 +190,10 @@ export class BrokerLifecycle {
           continue;
         }
         isTaken = response.errorCode === ErrorCode.DUPLICATE_BROKER_REGISTRATION;
-        this.#complain("the controller did not register this broker", errorInfo(response.errorCode).name);
+        this.#complain(
+          "the controller rejected the registration of this broker",
+          errorInfo(response.errorCode).name,
+        );
       } catch (error) {
         this.#complain("could not register with the controller", messageOf(error));
       }
@@ -285,7 +288,7 @@ export class BrokerLifecycle {
         return 0;
       }
       if (response.errorCode !== ErrorCode.NONE) {
-        this.#complain("a heartbeat was refused", errorInfo(response.errorCode).name);
+        this.#complain("the controller rejected a heartbeat", errorInfo(response.errorCode).name);
         if (isFarewell) this.#leave?.();
         return RETRY_MS;
       }
@@ -298,7 +301,7 @@ export class BrokerLifecycle {
       const isAwaited = response.isFenced || response.tellLoads || this.#stopping;
       return isAwaited ? FAST_HEARTBEAT_MS : heartbeatIntervalMs;
     } catch (error) {
-      this.#complain("no answer to a heartbeat", messageOf(error));
+      this.#complain("no response to a heartbeat", messageOf(error));
       if (isFarewell) this.#leave?.();
       return RETRY_MS;
     }

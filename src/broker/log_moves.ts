@@ -89,7 +89,7 @@ export class LogMoves {
       return ErrorCode.NONE;
     } catch (error) {
       if (!(error instanceof DiskError)) throw error;
-      logger.error("could not begin to move a replica", { log: name, to: path, reason: error.message });
+      logger.error("failed to start moving a replica", { log: name, to: path, reason: error.message });
       return ErrorCode.KAFKA_STORAGE_ERROR;
     }
   }

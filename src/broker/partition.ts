@@ -236,7 +236,10 @@ export class Partition {
   }
 
   #append(records: Uint8Array, options: AppendOptions): AppendResult {
-    assert(this.isLeader, () => `${this.topic}-${this.index} must be led here to be appended to`);
+    assert(
+      this.isLeader,
+      () => `cannot append to ${this.topic}-${this.index}: this broker is not the leader`,
+    );
     this.#leading?.onAppend(this.log.logEndOffset);
     const result = this.log.append(records, options);
     if (result.error !== null || result.duplicate) return result;

@@ -65,11 +65,11 @@ export class Peers {
   }
 
   #linkTo(id: NodeId): Link {
-    if (this.#closed) throw new NetworkError("closed", "the broker stops");
+    if (this.#closed) throw new NetworkError("closed", "the broker is stopping");
     const known = this.#links.get(id);
     if (known !== undefined) return known;
     const address = this.#parts.address(id);
-    if (address === null) throw new NetworkError("unresolved", `broker ${id} is not known`);
+    if (address === null) throw new NetworkError("unresolved", `unknown broker ${id}`);
     const { connection, epoch } = this.#parts;
     const link = { address, epoch: epoch(id), opening: ClientConnection.open(address, connection) };
     this.#links.set(id, link);

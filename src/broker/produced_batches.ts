@@ -107,11 +107,12 @@ function tryAppend(
     return refuse(data.index, guard, admissionRefusal(guard));
   }
   if (found.tier !== null && broker.config.get("remote.storage.read.only")) {
-    const message = `produce: "${name}" belongs to the cluster whose remote storage this node only reads`;
+    const message =
+      `produce: "${name}" is read-only: this node serves it from the remote storage of another cluster`;
     return refuse(data.index, ErrorCode.POLICY_VIOLATION, message);
   }
   if (found.tier?.isEndUnknown === true) {
-    const message = "produce: the log is empty, and remote storage has not told yet where the partition ends";
+    const message = "produce: the log is empty, and its end offset is not yet loaded from remote storage";
     return refuse(data.index, ErrorCode.LEADER_NOT_AVAILABLE, message);
   }
   if (acks === ACKS_ALL && !found.hasEnoughInSync) {
@@ -202,37 +203,41 @@ function checkBatch(
     return refuse(
       index,
       ErrorCode.INVALID_TOPIC_EXCEPTION,
-      `produce: "${topic}" is written by the broker only`,
+      `produce: "${topic}" is an internal topic that only the broker can write`,
     );
   }
   if (records === null || records.length === 0) {
     const message = topic === PROGRAMS_TOPIC
-      ? `produce: "${topic}" takes one valid record batch, without compression and transactions`
-      : "produce: no record batch was sent";
+      ? `produce: "${topic}" accepts only one valid record batch, uncompressed and not transactional`
+      : "produce: missing record batch";
     return refuse(index, ErrorCode.INVALID_RECORD, message);
   }
   const batch = new BatchCursor(records);
   if (!batch.next()) {
     // The log names the error, but a missing batch is no damage that a retry could fix.
     if (batch.fault !== "truncated") return null;
-    return refuse(index, ErrorCode.INVALID_RECORD, "produce: no whole record batch was sent");
+    return refuse(index, ErrorCode.INVALID_RECORD, "produce: incomplete record batch");
   }
   if (batch.nextAt < records.length) {
     return refuse(
       index,
       ErrorCode.INVALID_RECORD,
-      "produce: one record batch a partition is wanted, more were sent",
+      "produce: expected one record batch per partition, got more",
     );
   }
   if (batch.isTransactional && request.transactionalId === null) {
     return refuse(
       index,
       ErrorCode.TRANSACTIONAL_ID_AUTHORIZATION_FAILED,
-      "produce: the records of a transaction need its transactional id",
+      "produce: missing transactional id for transactional records",
     );
   }
   if (context.apiVersion < FIRST_ZSTD_VERSION && batch.compressionId === ZSTD) {
-    return refuse(index, ErrorCode.UNSUPPORTED_COMPRESSION_TYPE, "produce: zstd needs version 7 of Produce");
+    return refuse(
+      index,
+      ErrorCode.UNSUPPORTED_COMPRESSION_TYPE,
+      "produce: zstd requires Produce version 7 or later",
+    );
   }
   return null;
 }

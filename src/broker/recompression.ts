@@ -26,8 +26,8 @@ const MAX_RATIO: Readonly<Record<CompressionName, number>> = {
 };
 
 const TOO_LARGE =
-  "produce: the batch is larger than the topic takes (max.message.bytes) in its own codec, or " +
-  "without one (max.decompressed.batch.bytes)";
+  "produce: the batch exceeds max.message.bytes in the topic's codec, or max.decompressed.batch.bytes " +
+  "when decompressed";
 
 /** The settings of a recompression. */
 export interface Recompression {

@@ -246,14 +246,20 @@ export class ReplicaManager {
       this.#setAside(partition.topic, partition.partition);
     } catch (error) {
       if (!(error instanceof DiskError)) throw error;
-      this.#parts.logger.error("could not set a partition aside", { log: log.name, reason: error.message });
+      this.#parts.logger.error("failed to rename a stray partition", {
+        log: log.name,
+        reason: error.message,
+      });
     }
   }
 
   #setAside(topic: string, partition: number): void {
     const directory = this.logs.setAside(topic, partition);
     const name = `${topic}-${partition}`;
-    this.#parts.logger.warn("set aside a partition that the cluster does not know", { log: name, directory });
+    this.#parts.logger.warn("renamed a stray partition that is unknown to the cluster", {
+      log: name,
+      directory,
+    });
   }
 
   /** Ends everything that waits on a partition. The logs belong to the log manager. */

@@ -106,7 +106,7 @@ class BatchCheck {
     if (record[part] === null) return;
     const named = schemaDataOf(part, record[part], record.headers);
     if (named === null) {
-      const message = `the ${part} does not name a schema; wanted a 0 and the 4 bytes of its id first`;
+      const message = `the ${part} has no schema id; expected a zero byte and a 4-byte id at its start`;
       this.refused.push({ index, message });
     } else if (this.#needsParser(rule) || !this.#isOf(named, `${this.#topic}-${part}`)) {
       this.#group.push({ ...named, index, rule });
@@ -133,7 +133,7 @@ class BatchCheck {
         if ("problem" in result) {
           const what = result.isAtLimit
             ? `cannot be checked with schema ${open.schema}`
-            : `is not what schema ${open.schema} describes`;
+            : `does not match schema ${open.schema}`;
           this.refused.push({ index: open.index, message: `the ${part} ${what}: ${result.problem}` });
           this.#isAtLimit ||= result.isAtLimit;
         } else if (strategy !== "TopicNameStrategy") {
@@ -164,7 +164,7 @@ class BatchCheck {
     if (typeof open.schema === "string") await this.#schemas.indexGuids();
     if (this.#isOf(open, subject)) return true;
     const where = this.#isOf(open, null) ? ` under "${subject}"` : "";
-    const message = `the ${open.rule.part} names schema ${open.schema}, which is not registered${where}`;
+    const message = `the ${open.rule.part} refers to schema ${open.schema}, which is not registered${where}`;
     this.refused.push({ index: open.index, message });
     return false;
   }

@@ -57,7 +57,7 @@ export class SlowDisks {
         onChange();
       } else if (calmSinceMs !== undefined && nowMs - calmSinceMs >= RECOVERY_MS) {
         this.#slow.delete(path);
-        logger.warn("a disk is quick again", { directory: path });
+        logger.warn("a disk is no longer slow", { directory: path });
         onChange();
       }
     }

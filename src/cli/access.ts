@@ -39,7 +39,9 @@ export async function accessOf(options: AccessOptions, context: CliContext): Pro
   if (!isEncrypted) {
     return { network: platform.network, login, bootstrap, hasCertificate: false };
   }
-  if (platform.tls === undefined) throw new UsageError("security.protocol: there is no TLS on this platform");
+  if (platform.tls === undefined) {
+    throw new UsageError("security.protocol: TLS is not supported on this platform");
+  }
   const configs: SslConfigs = {
     get: (name) => config.get(name as ClientConfigName) as never,
     readFile: (path) => platform.disk.readFile(path),

@@ -5,27 +5,27 @@ import { message, multiple, option, optional, pair, string } from "./options.ts"
 
 const file = string({ metavar: "FILE" });
 const description =
-  message`Read client configs from a file in Kafka's .properties format: security.protocol, ssl.*, sasl.* and the like. Otherwise that of SLUICE_CLIENT_CONFIG.`;
+  message`Read client configs from a file in Kafka's .properties format: security.protocol, ssl.*, sasl.* and so on. Default: SLUICE_CLIENT_CONFIG.`;
 
 export const accessFlags = {
   clientConfig: optional(option("--config", "--command-config", file, { description })),
   set: multiple(option("--set", pair, {
     description:
-      message`Set a client config by Kafka's name, such as security.protocol=SSL. May be repeated.`,
+      message`Set a client config by its Kafka name, such as security.protocol=SSL. May be repeated.`,
   })),
   ca: optional(option("--ca", file, {
-    description: message`Use TLS, and trust brokers with certificates of this authority.`,
+    description: message`Use TLS, and trust broker certificates signed by this CA.`,
   })),
   user: optional(option("--user", string({ metavar: "NAME" }), {
     description:
-      message`Log in as this user, with the mechanism that the cluster offers. The password comes from --password-file or SLUICE_PASSWORD; otherwise you are asked for it.`,
+      message`Log in as this user, with the mechanism that the cluster offers. The password comes from --password-file or SLUICE_PASSWORD; otherwise the command prompts for it.`,
   })),
   passwordFile: optional(option("--password-file", file, {
-    description: message`The password is the first line of a file; - is standard input.`,
+    description: message`Read the password from the first line of a file; - is standard input.`,
   })),
   cert: optional(option("--cert", file, {
     description:
-      message`Use TLS, and present this certificate. The file also has its private key; other certificates in it are trusted.`,
+      message`Use TLS with this client certificate. The file must contain its private key; other certificates in it are trusted.`,
   })),
 };
 

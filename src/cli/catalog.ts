@@ -61,7 +61,7 @@ export const catalog: Group = {
       command("trim", "Remove old records", () => import("./topic/trim.ts")),
       {
         name: "accept-loss",
-        brief: "Go on without damaged records",
+        brief: "Accept the loss of damaged records",
         load: async () => (await import("./topic/accept_loss.ts")).acceptLossCommand,
       },
     ]),
@@ -95,11 +95,11 @@ export const catalog: Group = {
       ),
       command(
         "mode",
-        "Show or set whether schemas can be registered",
+        "Show or set the mode of a subject or the registry",
         () => import("./schema/settings.ts"),
       ),
       command("delete", "Delete a subject or a version", () => import("./schema/delete.ts")),
-      command("export", "Print all versions as lines of JSON", () => import("./schema/transfer.ts")),
+      command("export", "Print all versions as JSON lines", () => import("./schema/transfer.ts")),
       command("import", "Register exported schemas with their ids", () => import("./schema/transfer.ts")),
     ]),
     group("config", "Show and set the configs of topics, brokers and groups", [
@@ -110,7 +110,7 @@ export const catalog: Group = {
     group("user", "Create, list and delete users, and set their passwords", [
       command("create", "Create a user who logs in with a password", () => import("./user/create.ts")),
       command("list", "List the users of a cluster", () => import("./user/list.ts")),
-      command("password", "Set another password", () => import("./user/password.ts")),
+      command("password", "Change the password of a user", () => import("./user/password.ts")),
       command("delete", "Delete a user", () => import("./user/delete.ts")),
     ]),
     group("transaction", "List, describe and abort transactions", [
@@ -167,8 +167,8 @@ export const catalog: Group = {
         () => import("./cluster/disks.ts"),
       ),
       command("elect", "Elect leaders of partitions", () => import("./cluster/elect.ts")),
-      command("drain", "Move everything away from a broker", () => import("./cluster/drain.ts")),
-      command("remove", "Remove a node from the cluster for good", () => import("./cluster/remove.ts")),
+      command("drain", "Move all replicas off a broker", () => import("./cluster/drain.ts")),
+      command("remove", "Remove a node from the cluster permanently", () => import("./cluster/remove.ts")),
       command(
         "recover",
         "Recover a cluster that has lost most of its controllers",
@@ -202,13 +202,13 @@ export const catalog: Group = {
     ]),
     command(
       "certificate",
-      "Make certificates for nodes and clients",
+      "Create certificates for nodes and clients",
       () => import("./certificate/command.ts"),
     ),
     group("log", "Read and verify the files of a data directory", [
       command(
         "dump",
-        "Print what is in segments, indexes, snapshots and checkpoints",
+        "Print the contents of segments, indexes, snapshots and checkpoints",
         () => import("./log/dump/command.ts"),
       ),
       command(
@@ -218,7 +218,11 @@ export const catalog: Group = {
       ),
     ]),
     group("stream", "Process streams with programs in TypeScript", [
-      command("run", "Run a program beside a cluster", () => import("./stream/run_command.ts")),
+      command(
+        "run",
+        "Run a program on this machine against a cluster",
+        () => import("./stream/run_command.ts"),
+      ),
       command(
         "test",
         "Run a program over a file of records, without a broker",
@@ -226,28 +230,32 @@ export const catalog: Group = {
       ),
       command(
         "deploy",
-        "Have the brokers of a cluster run a program",
+        "Deploy a program to the brokers of a cluster",
         () => import("./stream/deploy_command.ts"),
       ),
-      command("query", "Print rows of a store of a running program", () => import("./stream/query.ts")),
+      command("query", "Query a state store of a running program", () => import("./stream/query.ts")),
       command("reset", "Delete the state of an application", () => import("./stream/reset.ts")),
-      command("list", "List the deployed programs, and how they do", () => import("./stream/list.ts")),
-      command("logs", "Print what a deployed program has written", () => import("./stream/logs.ts")),
-      command("pause", "Stop a deployed program for a while", () => import("./stream/change.ts")),
-      command("resume", "Run a paused program again", () => import("./stream/change.ts")),
-      command("remove", "End a deployed program and remove it", () => import("./stream/change.ts")),
+      command("list", "List the deployed programs and their status", () => import("./stream/list.ts")),
+      command("logs", "Print the logs of a deployed program", () => import("./stream/logs.ts")),
+      command("pause", "Pause a deployed program", () => import("./stream/change.ts")),
+      command("resume", "Resume a paused program", () => import("./stream/change.ts")),
+      command("remove", "Stop and remove a deployed program", () => import("./stream/change.ts")),
     ]),
     command("bench", "Measure the throughput and latency of a cluster", () => import("./bench/command.ts")),
-    command("doctor", "Look for common problems", () => import("./doctor/command.ts")),
-    group("context", "Give clusters names, and choose one", [
-      command("list", "List the clusters that have a name", () => import("./context_command.ts")),
-      command("set", "Give a cluster a name, and use it", () => import("./context_command.ts")),
-      command("use", "Use another cluster", () => import("./context_command.ts")),
-      command("remove", "Remove the name of a cluster", () => import("./context_command.ts")),
+    command("doctor", "Check a cluster for common problems", () => import("./doctor/command.ts")),
+    group("context", "Save cluster connections and switch between them", [
+      command("list", "List the saved contexts", () => import("./context_command.ts")),
+      command(
+        "set",
+        "Save a cluster connection as a context, and use it",
+        () => import("./context_command.ts"),
+      ),
+      command("use", "Switch to another context", () => import("./context_command.ts")),
+      command("remove", "Remove a context", () => import("./context_command.ts")),
     ]),
     command(
       "demo",
-      "Run a cluster on this machine to explore and to break",
+      "Run a local demo cluster with simulated failures",
       () => import("./demo/command.ts"),
     ),
     {

@@ -19,7 +19,7 @@ export function configName(name: string, table: Table): string {
   const near = definitionIn(table, name) === undefined
     ? nearest(name, Object.keys(table), SLIP_LETTERS)
     : null;
-  if (near !== null) throw new CommandError(`${name}: is not a config here; did you mean ${near}?`);
+  if (near !== null) throw new CommandError(`${name}: unknown config; did you mean ${near}?`);
   return name;
 }
 

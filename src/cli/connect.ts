@@ -26,7 +26,7 @@ const REQUEST_TIMEOUT_MS = 30_000;
 /** Addresses separated by commas; a port that is left out is Kafka's. */
 export function parseAddresses(text: string): readonly Address[] {
   const parts = text.split(",").map((part) => part.trim()).filter((part) => part !== "");
-  if (parts.length === 0) throw new UsageError(`"${text}" names no broker; wanted HOST:PORT,...`);
+  if (parts.length === 0) throw new UsageError(`invalid broker list "${text}"; expected HOST:PORT,...`);
   return parts.map((part) =>
     /^[^:[\]]+$/.test(part) ? { host: part, port: DEFAULT_PORT } : parseAddress(part)
   );
@@ -36,12 +36,12 @@ const placeFlags = {
   bootstrap: optional(
     option("-b", "--bootstrap", valueOf("HOST:PORT,...", parseAddresses), {
       description:
-        message`Brokers to begin with; one that answers is enough. Otherwise those of SLUICE_BOOTSTRAP, or 127.0.0.1:9092.`,
+        message`Bootstrap brokers; one reachable broker is enough. Default: SLUICE_BOOTSTRAP, or 127.0.0.1:9092.`,
     }),
   ),
   timeout: withDefault(
     option("--timeout", duration, {
-      description: message`How long to try to reach a broker, such as 500ms or 1m (3s unless set).`,
+      description: message`Timeout for reaching a broker, such as 500ms or 1m (default: 3s).`,
     }),
     CONNECT_TIMEOUT_MS,
   ),
@@ -164,14 +164,17 @@ function nobodyThere(
 ): string[] {
   const places = bootstrap.map(formatAddress).join(", ");
   const hint = /\bTLS\b/.test(message)
-    ? `"--ca FILE" names the authority of the brokers' certificates, "--cert FILE" your own certificate with its key.`
-    : hasCertificate && /\b(closed the connection without an answer|cut the connection)\b/.test(message)
-    ? "Do the brokers accept your certificate? It may have expired, or another authority than theirs issued it."
+    ? `Use "--ca FILE" for the CA of the brokers' certificates, and "--cert FILE" for your own ` +
+      "certificate and key."
+    : hasCertificate &&
+        /\b(closed the connection without a response|connection reset by peer)\b/.test(message)
+    ? "Do the brokers accept your certificate? It may have expired, or be signed by a CA that they do " +
+      "not trust."
     : /\bno response within\b/.test(message)
-    ? "Is that the port for Kafka's clients, 9092 unless set otherwise? HTTP has a port of its own."
+    ? "Is this the Kafka port (9092 by default)? HTTP uses a different port."
     : /\bclosed the connection\b/.test(message)
-    ? `Does the cluster ask for a login? "--user NAME" says who you are.`
-    : `Is a broker running there? "--bootstrap HOST:PORT" or SLUICE_BOOTSTRAP names another.`;
+    ? 'Does the cluster require authentication? Log in with "--user NAME".'
+    : 'Is a broker running there? Set another address with "--bootstrap HOST:PORT" or SLUICE_BOOTSTRAP.';
   return [`no broker can be reached at ${places} (${message})`, hint];
 }
 
@@ -187,14 +190,14 @@ function contextHint(name: string): string[] {
 function shortTimeoutHint(timeoutMs: number): string[] {
   if (timeoutMs >= SHORT_TIMEOUT_MS) return [];
   const seconds = `${Math.max(1, timeoutMs)}s`;
-  return [`The --timeout of ${timeoutMs} ms was up; "--timeout ${seconds}" would be seconds.`];
+  return [`The --timeout of ${timeoutMs} ms expired; for seconds, write "--timeout ${seconds}".`];
 }
 
 /** The cluster answered, but not the broker that it sent us to: the trap of containers and port-forwards. */
 function wronglyAdvertised({ brokerId, message }: UnreachableError): string[] {
   return [
-    `broker ${brokerId} cannot be reached at the address that it advertises (${message})`,
-    `Is the address right from here? "sluice broker --advertise HOST:PORT" sets another.`,
+    `broker ${brokerId} cannot be reached at its advertised address (${message})`,
+    'Is that address reachable from here? Change it with "sluice broker --advertise HOST:PORT".',
   ];
 }
 

@@ -25,15 +25,15 @@ function mustExist(name: string, context: CliContext): void {
   if (context.platform.disk.exists(contextFile(name, context))) return;
   const known = contextNames(context);
   throw new UsageError(
-    `there is no context "${name}"; ` +
+    `unknown context "${name}"; ` +
       (known.length === 0 ? "none is set" : `there are ${known.join(", ")}`),
   );
 }
 
 export const listCommand = defineCommand({
   sharedOptions: outputFlags,
-  description: message`Lists the clusters that have a name here, and marks the one in use.`,
-  examples: [["sluice context list", "Which clusters are known"]],
+  description: message`Lists the saved contexts, and marks the one in use.`,
+  examples: [["sluice context list", "Show the saved contexts"]],
   async run(_options, context) {
     const current = currentContext(context);
     const found = contextNames(context).map((name) => ({
@@ -71,15 +71,15 @@ export const setCommand = defineCommand({
   options: { name },
   sharedOptions: connectionFlags,
   description:
-    message`Gives a cluster a name, stores its addresses and your login, and uses it from now on. Only you can read the file. It has the password if --password-file or SLUICE_PASSWORD gave it; otherwise each command asks for it.`,
+    message`Saves the addresses of a cluster and your credentials under a name, and makes it the current context. Only you can read the file. The password is saved if it came from --password-file or SLUICE_PASSWORD; otherwise each command prompts for it.`,
   examples: [
     [
       "sluice context set production -b kafka-1:9092 --config my.properties",
-      "A cluster and its logins",
+      "A cluster with client configs from a file",
     ],
     [
       "sluice context set trial -b kafka-2:9092 --user bob --password-file bob.txt",
-      "One with a login",
+      "A cluster with a user and password",
     ],
   ],
   async run(options, context) {
@@ -88,7 +88,7 @@ export const setCommand = defineCommand({
       settings.set("bootstrap.servers", options.bootstrap.map(formatAddress).join());
     }
     if (!settings.has("bootstrap.servers")) {
-      throw new UsageError("which cluster? Wanted --bootstrap, or bootstrap.servers in --config");
+      throw new UsageError("missing cluster address; expected --bootstrap, or bootstrap.servers in --config");
     }
     context.process.writeOwnFile(contextFile(options.name, context), formatProperties(settings));
     forgetBrokers(options.name, context);
@@ -98,8 +98,8 @@ export const setCommand = defineCommand({
 
 export const useCommand = defineCommand({
   options: { name },
-  description: message`Uses a cluster from now on, unless --bootstrap or SLUICE_BOOTSTRAP names another.`,
-  examples: [["sluice context use production", "Everything from now on goes there"]],
+  description: message`Switches the current context. --bootstrap and SLUICE_BOOTSTRAP override it.`,
+  examples: [["sluice context use production", "Send all later commands to this cluster"]],
   run({ name }, context) {
     mustExist(name, context);
     useContext(name, context);
@@ -109,8 +109,8 @@ export const useCommand = defineCommand({
 
 export const removeCommand = defineCommand({
   options: { name },
-  description: message`Removes the name of a cluster. The cluster itself does not change.`,
-  examples: [["sluice context remove old", "Its file is deleted"]],
+  description: message`Removes a saved context. The cluster itself does not change.`,
+  examples: [["sluice context remove old", "Delete a context and its file"]],
   run(options, context) {
     mustExist(options.name, context);
     context.platform.disk.remove(contextFile(options.name, context));

@@ -21,10 +21,10 @@ function contextDirectory({ process }: CliContext): string | null {
 /** The file of a context. Throws {@link UsageError} for names that are none. */
 export function contextFile(name: string, context: CliContext): string {
   if (!/^[\w][\w.-]{0,99}$/.test(name)) {
-    throw new UsageError(`"${name}" is no name for a context; wanted letters, digits, ".", "_" and "-"`);
+    throw new UsageError(`invalid context name "${name}"; expected letters, digits, ".", "_" and "-"`);
   }
   const directory = contextDirectory(context);
-  if (directory === null) throw new UsageError("HOME is not set, so there is no place for contexts");
+  if (directory === null) throw new UsageError("cannot store contexts: HOME is not set");
   return `${directory}/${name}${SUFFIX}`;
 }
 

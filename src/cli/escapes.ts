@@ -17,7 +17,7 @@ export function parseEscapes(text: string): string {
     const replaced = escapes[name];
     if (replaced === undefined) {
       throw new UsageError(
-        `"${whole}" in "${text}" is not an escape; wanted \\n, \\r, \\t, \\0, \\\\ or \\xHH`,
+        `invalid escape "${whole}" in "${text}"; expected \\n, \\r, \\t, \\0, \\\\ or \\xHH`,
       );
     }
     return replaced;

@@ -69,5 +69,5 @@ const NOT_AUTHORIZED: ReadonlySet<unknown> = new Set([
 /** What helps when a broker refuses a user. */
 function rightsHint({ code }: Error & { readonly code?: unknown }): string {
   if (!NOT_AUTHORIZED.has(code)) return "";
-  return `\nAn administrator gives rights with "sluice acl add"; "sluice help security" has examples.`;
+  return '\nAn administrator can grant permissions with "sluice acl add"; "sluice help security" has examples.';
 }

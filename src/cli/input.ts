@@ -68,8 +68,10 @@ export async function readImport<T>(
         const value = jsonIn(line, where);
         if (value === undefined) continue;
         const one = isFields(value) ? parse(value) : null;
-        if (one === null) throw new UsageError(`${where}: wanted an object with ${fields}`);
-        if (found.push(one) > MAX_OBJECTS) throw new UsageError(`more than ${MAX_OBJECTS} lines came`);
+        if (one === null) throw new UsageError(`${where}: expected an object with ${fields}`);
+        if (found.push(one) > MAX_OBJECTS) {
+          throw new UsageError(`the input has more than ${MAX_OBJECTS} lines`);
+        }
       }
     }
   } finally {

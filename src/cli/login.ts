@@ -51,12 +51,12 @@ export async function loginOf(
   if (login !== null) return login;
   if (mechanism !== null && !isSaslMechanism(mechanism)) {
     throw new UsageError(
-      `sasl.mechanism: "${mechanism}" is not there; wanted one of ${SASL_MECHANISMS.join(", ")}`,
+      `sasl.mechanism: unsupported mechanism "${mechanism}"; expected one of ${SASL_MECHANISMS.join(", ")}`,
     );
   }
   throw new UsageError(
-    "the cluster asks for a login; wanted --user NAME, or sasl.jaas.config with what " +
-      `${mechanism ?? "its mechanism"} needs`,
+    "the cluster requires authentication; expected --user NAME, or sasl.jaas.config with the credentials " +
+      `for ${mechanism ?? "its mechanism"}`,
   );
 }
 

@@ -55,11 +55,11 @@ async function runGroup(group: Group, { path, rest }: Route, context: CliContext
     return ExitCode.DONE;
   }
   if (word.startsWith("-")) {
-    throw new UsageError(`"${word}" comes before a command; options follow the command they belong to`);
+    throw new UsageError(`unexpected "${word}" before the command; put options after the command`);
   }
   const near = nearest(word, group.commands.map((one) => one.name)) ??
     (path.length === 1 ? (await import("./other_tools.ts")).commandLike(word) : null);
   throw new UsageError(
-    `"${word}" is not a command` + (near === null ? "" : `; did you mean "${name} ${near}"?`),
+    `unknown command "${word}"` + (near === null ? "" : `; did you mean "${name} ${near}"?`),
   );
 }

@@ -37,14 +37,14 @@ export function valueOf<T>(metavar: NonEmptyString, parse: (text: string) => T):
 /** `KEY=VALUE`; the value may be empty and may hold further signs of equality. */
 export function parsePair(text: string): readonly [string, string] {
   const at = text.indexOf("=");
-  if (at < 1) throw new UsageError(`"${text}" is not a setting; wanted KEY=VALUE`);
+  if (at < 1) throw new UsageError(`invalid setting "${text}"; expected KEY=VALUE`);
   return [text.slice(0, at), text.slice(at + 1)];
 }
 
 /** `500ms`, `3s`, `1m`, or plain milliseconds. */
 function parseMs(text: string): number {
   const ms = /^\d{1,12}$/.test(text) ? Number(text) : parseDuration(text);
-  if (ms === null) throw new UsageError(`"${text}" is not a duration; wanted one such as 500ms, 3s or 1m`);
+  if (ms === null) throw new UsageError(`invalid duration "${text}"; expected one such as 500ms, 3s or 1m`);
   return ms;
 }
 

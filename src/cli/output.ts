@@ -11,12 +11,11 @@ import { styleFor } from "./style.ts";
 export const outputFlags = {
   output: withDefault(
     option("-o", "--output", choice(["table", "json"], { metavar: "FORMAT" }), {
-      description:
-        message`The format of the results. In a pipe a table has tabs between its columns and no headers.`,
+      description: message`The output format. In a pipe, a table is tab-separated and has no headers.`,
     }),
     "table" as const,
   ),
-  heads: toggle("--heads", message`Print the headers of tables into a pipe, too.`),
+  heads: toggle("--heads", message`Print table headers in a pipe, too.`),
 };
 
 /** A cell: numbers stand on the right. On a terminal a text can have one of the styles of style.ts. */

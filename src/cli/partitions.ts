@@ -32,7 +32,7 @@ function regularExpression(text: string): RegExp {
   try {
     return new RegExp(text);
   } catch (error) {
-    throw new UsageError(`"${text}" is no regular expression: ${messageOf(error)}`);
+    throw new UsageError(`invalid regular expression "${text}": ${messageOf(error)}`);
   }
 }
 

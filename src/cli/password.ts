@@ -58,7 +58,7 @@ async function ask({ question, flag, variable }: PasswordPlace, context: CliCont
   const { stdin } = context.process;
   if (!stdin.isTerminal || stdin.setRaw === undefined) {
     throw new UsageError(
-      `there is no password, and no terminal to ask at; wanted ${flag} FILE or ${variable}`,
+      `missing password, and no terminal for a prompt; expected ${flag} FILE or ${variable}`,
     );
   }
   await say(context, question);

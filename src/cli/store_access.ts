@@ -10,11 +10,11 @@ import { message, multiple, option, optional, pair, string } from "./options.ts"
 
 export const storeFlags = {
   config: optional(option("--config", string({ metavar: "FILE" }), {
-    description: message`A config file of the cluster's brokers, which says how to reach the bucket.`,
+    description: message`A broker config file with the settings to access the bucket.`,
   })),
   set: multiple(option("--set", pair, {
     description:
-      message`Set a config for the way to the bucket, such as remote.storage.endpoint=https://HOST. May be repeated. Credentials come from where brokers have them: AWS_ variables or the profiles in ~/.aws.`,
+      message`Set a config to access the bucket, such as remote.storage.endpoint=https://HOST. May be repeated. As for brokers, credentials come from AWS_ variables or the profiles in ~/.aws.`,
   })),
 };
 

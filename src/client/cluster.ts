@@ -210,7 +210,7 @@ export class Cluster {
         if (!isConnectionError(error)) throw error;
         reason = messageOf(error);
         isFinal = isFinal !== false && error instanceof NetworkError && error.code === "tls";
-        logger.debug("a broker did not answer", { address: keyOf(address), reason });
+        logger.debug("a broker did not respond", { address: keyOf(address), reason });
       };
       for (let left = candidates(); left.length > 0;) {
         const first = await firstOpen(left, (one) => this.#connect(one), { timers, onFailure });
@@ -238,7 +238,7 @@ export class Cluster {
       throw new NetworkError("io", `${keyOf(address)} belongs to another cluster now`);
     };
     const onFailure = (address: Address, error: unknown) =>
-      logger.debug("a broker that was there before did not answer", {
+      logger.debug("a previously known broker did not respond", {
         address: keyOf(address),
         reason: messageOf(error),
       });

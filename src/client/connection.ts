@@ -278,8 +278,8 @@ export class ClientConnection {
         const correlationId = reader.readInt32();
         const pending = this.#pending.shift();
         if (pending?.correlationId !== correlationId) {
-          pending?.reject(new DecodeError("read response: not the one that was waited for"));
-          throw new DecodeError(`read response: correlation id ${correlationId} was not expected`);
+          pending?.reject(new DecodeError("read response: unexpected response"));
+          throw new DecodeError(`read response: unexpected correlation id ${correlationId}`);
         }
         pending.resolve(reader);
       }

@@ -36,7 +36,7 @@ export class BrokerError extends Error {
 /** The error for a topic that was deleted while records were read or written. */
 export function topicDeleted(topic: string): BrokerError {
   const code = ErrorCode.UNKNOWN_TOPIC_OR_PARTITION;
-  return new BrokerError(`topic "${topic}"`, code, "the topic is not there any more");
+  return new BrokerError(`topic "${topic}"`, code, "the topic no longer exists");
 }
 
 /** Throws {@link BrokerError} when a broker refused. `action` names what it was asked to do. */
@@ -51,7 +51,7 @@ export function mustSucceed(
 /** The other side does not support an API in any common version, so a retry does not help. */
 export class NotServedError extends NetworkError {
   constructor(api: string, { host, port }: Address) {
-    super("io", `${api} at ${host}:${port}: the other side does not serve it`);
+    super("io", `${api} at ${host}:${port}: the server does not support this API`);
   }
 }
 

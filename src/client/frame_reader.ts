@@ -50,9 +50,9 @@ export class FrameReader {
     const buffer = this.#buffer;
     const length = (buffer[at]! << 24) | (buffer[at + 1]! << 16) | (buffer[at + 2]! << 8) | buffer[at + 3]!;
     // A TLS listener answers plain text with an alert, of version 3.x.
-    if (length >>> 16 === 0x1503) throw new NetworkError("tls", "read response: the other side speaks TLS");
+    if (length >>> 16 === 0x1503) throw new NetworkError("tls", "read response: the server expects TLS");
     if (length < 4 || length > this.#maxFrameBytes) {
-      throw new DecodeError(`read response: length ${length} is not within 4 to ${this.#maxFrameBytes}`);
+      throw new DecodeError(`read response: invalid length ${length}; expected 4 to ${this.#maxFrameBytes}`);
     }
     this.#from += 4;
     return await this.#take(length);
@@ -92,8 +92,8 @@ export class FrameReader {
 
   /** Brokers answer the first request of every accepted client, even before its login. */
   #endOfStream(): NetworkError {
-    const when = this.#hasRead ? "" : " without an answer";
-    return new NetworkError("reset", `the other side closed the connection${when}`);
+    const when = this.#hasRead ? "" : " without a response";
+    return new NetworkError("reset", `the server closed the connection${when}`);
   }
 }
 

@@ -43,7 +43,7 @@ class MechanismError extends BrokerError {
   readonly refused: RefusedMechanism;
 
   constructor(refused: RefusedMechanism) {
-    super(ACTION, ErrorCode.UNSUPPORTED_SASL_MECHANISM, `the server takes ${refused.offered.join(", ")}`);
+    super(ACTION, ErrorCode.UNSUPPORTED_SASL_MECHANISM, `the server supports ${refused.offered.join(", ")}`);
     this.refused = refused;
   }
 }
@@ -59,7 +59,7 @@ export async function choosesAnother(
 }
 
 function reasonOf(errorCode: number): string | null {
-  return errorCode === ErrorCode.ILLEGAL_SASL_STATE ? "this listener asks for no login" : null;
+  return errorCode === ErrorCode.ILLEGAL_SASL_STATE ? "this listener does not use SASL authentication" : null;
 }
 
 async function attempt<T>(task: () => T | Promise<T>): Promise<T> {

@@ -138,7 +138,8 @@ export async function queryStore(
   if (cluster.known(topic) === undefined) {
     throw new QueryError(
       "unknown",
-      `application "${applicationId}" has no stores to query: topic ${topic} does not exist, or you may not see it`,
+      `application "${applicationId}" has no stores to query: topic ${topic} does not exist, or you are ` +
+        "not authorized to see it",
     );
   }
   const channel = await QueryChannel.open(cluster, applicationId);
@@ -174,7 +175,8 @@ function unavailable(applicationId: string, { missing, timeoutMs }: { missing: n
   const who = missing === Infinity ? "no instance has" : `${missing} of its tasks have not`;
   return new QueryError(
     "unavailable",
-    `query of "${applicationId}" failed: ${who} responded within ${timeoutMs} ms; it may be stopped, or restoring`,
+    `query of "${applicationId}" failed: ${who} responded within ${timeoutMs} ms; it may be stopped or ` +
+      "restoring its state",
   );
 }
 

@@ -151,7 +151,7 @@ export function validateBrokerSettings(
     if (!parsed.ok) return parsed.problem;
   }
   if (Number(settings.get(PER_IP) ?? 1) === 0 && !settings.get(PER_IP_OVERRIDES)) {
-    return `${PER_IP} can be set to zero only if ${PER_IP_OVERRIDES} is set with it; nobody could connect.`;
+    return `${PER_IP} can be 0 only if ${PER_IP_OVERRIDES} is also set; otherwise no client could connect.`;
   }
   const problem = boundsProblem(settings, bound);
   if (problem !== null || scope === "broker") return problem;

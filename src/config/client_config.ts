@@ -11,17 +11,17 @@ import { parseValue } from "./values.ts";
 
 const clientTable = {
   "basic.auth.credentials.source": choice(
-    "Whether the schema registry has a login of its own, or that of the brokers.",
+    "Whether the schema registry uses its own credentials or those of the brokers.",
     "USER_INFO",
     { choices: ["USER_INFO", "SASL_INHERIT"], anyCase: true },
   ),
   "basic.auth.user.info": secret(
-    "The login of the schema registry, as NAME:PASSWORD; that of the brokers unless set.",
+    "The credentials for the schema registry, as NAME:PASSWORD. Default: the credentials for the brokers.",
   ),
-  "bootstrap.servers": list("The brokers to begin with, as host:port.", null),
-  "schema.registry.url": list("The schema registry; the first one of several is asked.", null),
+  "bootstrap.servers": list("The bootstrap brokers, as host:port.", null),
+  "schema.registry.url": list("The URL of the schema registry; only the first of several is used.", null),
   "security.protocol": choice(
-    "How brokers are reached: in plain text or with TLS, and with a login or without.",
+    "The protocol for connections to brokers: plaintext or TLS, with or without SASL authentication.",
     "PLAINTEXT",
     {
       choices: SECURITY_PROTOCOLS,
@@ -73,7 +73,7 @@ export class ClientConfig {
         continue;
       }
       const near = nearest(name, Object.keys(clientTable));
-      if (near !== null) throw new UsageError(`${name}: is not a config of clients; did you mean ${near}?`);
+      if (near !== null) throw new UsageError(`${name}: unknown client config; did you mean ${near}?`);
       this.unused.push(name);
     }
   }

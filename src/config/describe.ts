@@ -79,7 +79,7 @@ function describe(name: string, definition: Definition | undefined, value: strin
 /** The sentence of a config and, where Sluice does not act on it, the sentence that says so. */
 function documentationOf(definition: Definition): string {
   const differs = definition.differs === undefined ? "" : ` ${definition.differs}`;
-  const acts = definition.acts ? "" : " Sluice does not act on it yet.";
+  const acts = definition.acts ? "" : " It has no effect in Sluice yet.";
   return definition.doc + differs + acts;
 }
 

@@ -61,11 +61,11 @@ export function withVariables(
         if (value !== undefined) return value;
         if (valueOf === undefined) {
           throw new UsageError(
-            `${setting}: "${className}" cannot run here, and ${name} needs it; wanted one of ` +
+            `${setting}: unsupported provider "${className}", which ${name} needs; expected one of ` +
               [...classes.keys()].join(", "),
           );
         }
-        throw new UsageError(`${name}: there is no value for ${whole}`);
+        throw new UsageError(`${name}: no value found for ${whole}`);
       },
     );
     settings.set(name, resolved);

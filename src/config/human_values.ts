@@ -30,7 +30,7 @@ function wantedFor(name: string, definition: Definition): string {
   if (type === "boolean") return "true or false";
   if (type === "list") {
     return choices === undefined
-      ? "texts separated by commas"
+      ? "comma-separated strings"
       : `one or more of ${choices.join(", ")}, separated by commas`;
   }
   if (choices !== undefined) return `one of ${choices.join(", ")}`;
@@ -38,7 +38,7 @@ function wantedFor(name: string, definition: Definition): string {
   if (type === "int" || type === "short" || type === "long") {
     return wholeWanted[unitOf(name, definition)] + rangeOf(definition);
   }
-  return type === "class" ? "the name of a class" : "a text";
+  return type === "class" ? "a class name" : "a text";
 }
 
 function nounFor(name: string, definition: Definition): string {
@@ -59,11 +59,14 @@ export function parseHumanValue(name: string, definition: Definition, text: stri
   const plain = text.trim();
   const parsed = parseType(definition, String(parseWithUnit(plain, unitOf(name, definition)) ?? plain));
   if (!parsed.ok) {
-    return { ok: false, problem: `${name}: ${shown} is not ${nounFor(name, definition)}; wanted ${wanted}` };
+    return {
+      ok: false,
+      problem: `${name}: ${shown} is not ${nounFor(name, definition)}; expected ${wanted}`,
+    };
   }
   if (complaintAbout(definition, parsed.value) === null) return parsed;
   const wrong = definition.rule === undefined
-    ? `wanted ${wanted}`
-    : definition.rule(parsed.value) ?? `wanted ${wanted}`;
+    ? `expected ${wanted}`
+    : definition.rule(parsed.value) ?? `expected ${wanted}`;
   return { ok: false, problem: `${name}: ${shown} is not allowed; ${wrong}` };
 }

@@ -97,6 +97,6 @@ export function jaasFileSettings(
       }
     }
   }
-  if (found.entries.length > 0) found.notes.push(`took logins from ${file}, which KAFKA_OPTS names`);
+  if (found.entries.length > 0) found.notes.push(`loaded credentials from ${file}, set in KAFKA_OPTS`);
   return found;
 }

@@ -60,10 +60,10 @@ const MAX_SUGGESTIONS = 20;
 function unknownName(name: string, suggests: boolean): string {
   const topicRow = definitionIn(topicTable, name);
   if (topicRow?.broker !== undefined) {
-    return `${name}: is a config of topics; a broker's default for it is ${topicRow.broker}`;
+    return `${name}: is a topic config; the broker-wide default for it is ${topicRow.broker}`;
   }
   const suggestion = suggests ? nearest(name, Object.keys(brokerTable)) : null;
-  return `${name}: is not a config` + (suggestion === null ? "" : `; did you mean ${suggestion}?`);
+  return `${name}: unknown config` + (suggestion === null ? "" : `; did you mean ${suggestion}?`);
 }
 
 class Layers {
@@ -107,7 +107,7 @@ class Layers {
     if (old === undefined || Number(old.text) < 0) return;
     if (id === undefined) this.settings.set("node.id", old);
     else if (id.text !== old.text) {
-      this.problems.push(`broker.id: "${old.text}" is not the node.id "${id.text}"; wanted only node.id`);
+      this.problems.push(`broker.id: "${old.text}" differs from node.id "${id.text}"; set only node.id`);
     }
   }
 
@@ -126,7 +126,7 @@ class Layers {
     const name = "remote.log.storage.system.enable";
     if (this.settings.get(name)?.text !== "true" || this.settings.has("remote.storage.url")) return;
     this.problems.push(
-      `${name}: is true without remote.storage.url; wanted that, too, with the place of the objects`,
+      `${name}: is true, but remote.storage.url is missing; set it to the location of the remote storage`,
     );
   }
 
@@ -157,7 +157,7 @@ function environmentEntries(environment: NonNullable<ConfigSources["environment"
     } else if (!kubernetesVariable.test(variable)) {
       const suggestion = nearest(variable, configNames.keys());
       const hint = suggestion === null ? "" : `; did you mean ${suggestion}?`;
-      warnings.push(`environment variable ${variable}: is not a config${hint}`);
+      warnings.push(`environment variable ${variable}: unknown config${hint}`);
     }
   }
   return entries;
@@ -179,16 +179,16 @@ export async function loadConfig(sources: ConfigSources = {}): Promise<LoadedCon
     hasListeners = entries.has("listeners");
     refuseZooKeeper(file.name, entries);
     layers.add("file", entries, isKafkas ? "warn" : "refuse");
-    notes.push(`took configs from ${file.name}`);
+    notes.push(`loaded configs from ${file.name}`);
   }
   if (environment !== undefined) {
     const { entries, taken, unknown } = imageSettings(environment, hasListeners);
     layers.add("environment", entries, "refuse");
     if (taken.length > 0) {
-      notes.push(`took configs from the variables of Kafka's images: ${taken.join(", ")}`);
+      notes.push(`loaded configs from the environment variables of Kafka's images: ${taken.join(", ")}`);
     }
     if (unknown.length > 0) {
-      layers.warnings.push(`environment: not configs, and ignored: ${unknown.join(", ")}`);
+      layers.warnings.push(`environment: ignored unknown configs: ${unknown.join(", ")}`);
     }
     layers.add("environment", environmentEntries(environment, layers.warnings), "refuse");
   }
@@ -211,7 +211,7 @@ export async function loadConfig(sources: ConfigSources = {}): Promise<LoadedCon
 function refuseZooKeeper(file: string, entries: ReadonlyMap<string, string>): void {
   if (!entries.has("zookeeper.connect") || entries.has("process.roles")) return;
   throw new UsageError(
-    `config file ${file}: zookeeper.connect is of Kafka's time with ZooKeeper, which Sluice does not use; migrate ` +
-      "the cluster to KRaft with Kafka 3.9 first, or, for a new cluster, remove this line",
+    `config file ${file}: zookeeper.connect is not supported, because Sluice does not use ZooKeeper; ` +
+      "migrate the cluster to KRaft with Kafka 3.9 first, or remove this line for a new cluster",
   );
 }

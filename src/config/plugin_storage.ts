@@ -50,12 +50,15 @@ export function withoutPluginStorage(
 function urlOf(found: ReadonlyMap<string, string>): string | null {
   const prefix = found.get("key.prefix") ?? "";
   if (prefix !== "" && !prefix.endsWith("/")) {
-    throw new UsageError(`rsm.config.key.prefix: "${prefix}", wanted a slash at its end`);
+    throw new UsageError(`rsm.config.key.prefix: invalid value "${prefix}"; expected a trailing slash`);
   }
   const [bucket, folder] = [found.get("storage.s3.bucket.name"), found.get("storage.root")];
   if (bucket !== undefined) return `s3://${bucket}/${prefix.slice(0, -1)}`;
   if (folder !== undefined) return `file://${folder.replace(/\/$/, "")}/${prefix.slice(0, -1)}`;
   const backend = found.get("storage.backend.class");
   if (backend === undefined) return null;
-  throw new UsageError(`rsm.config.storage.backend.class: "${backend}", wanted that of S3 or of a folder`);
+  throw new UsageError(
+    `rsm.config.storage.backend.class: unsupported backend "${backend}"; expected ` +
+      "the S3 or file system backend",
+  );
 }

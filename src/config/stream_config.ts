@@ -9,11 +9,11 @@ const NOT_NEGATIVE = { min: 0 };
 
 const streamTable = {
   "application.id": text("As --application-id.", null),
-  "auto.offset.reset": choice("Where a new application begins.", "earliest", {
+  "auto.offset.reset": choice("Where a new application starts reading.", "earliest", {
     choices: ["earliest", "latest"],
   }),
   "batch.size": int("The size of a batch.", null, POSITIVE),
-  "buffer.memory": long("The most bytes of records that wait to be sent.", null, POSITIVE),
+  "buffer.memory": long("The maximum bytes of records waiting to be sent.", null, POSITIVE),
   "client.id": text("The name of the client, for quotas and logs.", null),
   "commit.interval.ms": int("As --commit-interval.", null, NOT_NEGATIVE),
   "compression.type": choice("How batches are compressed.", "none", {
@@ -21,25 +21,25 @@ const streamTable = {
   }),
   "delivery.timeout.ms": int("How long a record is retried.", null, POSITIVE),
   "errors.dead.letter.queue.topic.name": text("As --dead-letter-topic.", null),
-  "fetch.max.bytes": int("The most bytes of one fetch.", null, POSITIVE),
+  "fetch.max.bytes": int("The maximum bytes per fetch.", null, POSITIVE),
   "fetch.max.wait.ms": int("How long a fetch waits for records.", null, NOT_NEGATIVE),
-  "heartbeat.interval.ms": int("How often an instance shows that it is alive.", null, POSITIVE),
+  "heartbeat.interval.ms": int("How often an instance sends heartbeats.", null, POSITIVE),
   "linger.ms": int("How long a batch waits for more records.", null, NOT_NEGATIVE),
-  "max.partition.fetch.bytes": int("The most bytes of one partition in a fetch.", null, POSITIVE),
+  "max.partition.fetch.bytes": int("The maximum bytes per partition in a fetch.", null, POSITIVE),
   "max.poll.interval.ms": int("How long a rebalance waits for an instance.", null, POSITIVE),
-  "max.request.size": int("The largest record.", null, POSITIVE),
+  "max.request.size": int("The maximum record size.", null, POSITIVE),
   "metadata.max.age.ms": int("How often to look for new partitions.", null, POSITIVE),
   "num.standby.replicas": int("As --standby-replicas.", null, NOT_NEGATIVE),
   "processing.guarantee": choice("As --guarantee.", "exactly_once_v2", {
     choices: ["at_least_once", "exactly_once_v2"],
   }),
-  "request.timeout.ms": int("How long a request may take.", null, POSITIVE),
-  "retry.backoff.ms": int("The first pause before a retry.", null, POSITIVE),
+  "request.timeout.ms": int("The request timeout.", null, POSITIVE),
+  "retry.backoff.ms": int("The initial back-off before a retry.", null, POSITIVE),
   "session.timeout.ms": int("As --session-timeout.", null, POSITIVE),
   "state.cleanup.delay.ms": long("How long the files of a task stay after it has moved.", null, NOT_NEGATIVE),
   "state.dir": text("As --state-dir.", null),
   "statestore.cache.max.bytes": long("The memory for the caches of all stores.", null, NOT_NEGATIVE),
-  "transaction.timeout.ms": int("How long a transaction may take.", null, POSITIVE),
+  "transaction.timeout.ms": int("The transaction timeout.", null, POSITIVE),
 } as const;
 
 type Name = keyof typeof streamTable;

@@ -16,7 +16,7 @@ function flatten(path: string, value: unknown, found: Map<string, string>): void
   if (text !== null || Array.isArray(value)) {
     const elements = text === null ? (value as unknown[]).map(scalarText) : [text];
     if (elements.includes(null)) {
-      throw new UsageError(`${path}: a list in the config file may hold only texts`);
+      throw new UsageError(`${path}: a list in the config file may contain only strings`);
     }
     if (found.has(path)) throw new UsageError(`${path}: set twice in the config file`);
     found.set(path, elements.join(","));
@@ -51,7 +51,7 @@ export async function parseYamlConfig(text: string): Promise<Map<string, string>
     throw new UsageError(messageOf(error).split("\n")[0]!.replace(/:$/, ""));
   }
   if (root !== null && root !== undefined && (typeof root !== "object" || Array.isArray(root))) {
-    throw new UsageError("wanted a map of config names to values");
+    throw new UsageError("expected a map of config names to values");
   }
   const found = new Map<string, string>();
   flatten("", root, found);

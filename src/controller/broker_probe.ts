@@ -132,7 +132,7 @@ export class BrokerProbes {
         heartbeats.heardMs(broker) <= sinceMs;
       if (!isOpen) return;
       if (!await this.isGone(broker)) continue;
-      const message = "fencing a broker: nobody listens at its address any more";
+      const message = "fencing a broker: connections to its address are refused";
       return await this.#controller.fence(id, message, (now) => {
         const isDue = now.epoch === epoch && heartbeats.heardMs(now) <= sinceMs;
         if (isDue) heartbeats.markGone(now);

@@ -216,7 +216,7 @@ function fixedListeners(
   const name = ["listeners", "advertised.listeners"].find((one) => before.get(one) !== after.get(one));
   if (name === undefined) return null;
   const message =
-    `${name}: node ${resourceName} is only a controller, whose listener changes at its next start.`;
+    `${name}: node ${resourceName} is only a controller; changing its listener requires a restart.`;
   return refuse(ErrorCode.INVALID_REQUEST, message);
 }
 

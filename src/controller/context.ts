@@ -118,7 +118,7 @@ export class ControllerContext {
       return NOT_CONTROLLER;
     } catch (error) {
       this.logger.error("a request to the controller failed", { reason: messageOf(error) });
-      return refuse(ErrorCode.UNKNOWN_SERVER_ERROR, "The controller failed; its log says why.");
+      return refuse(ErrorCode.UNKNOWN_SERVER_ERROR, "The controller failed; see its log for the cause.");
     }
   }
 
@@ -159,5 +159,5 @@ const ACTIVATION_MS = 1_000;
 
 const TIMED_OUT: Refusal = refuse(
   ErrorCode.REQUEST_TIMED_OUT,
-  "The change was not committed in time; it may be later.",
+  "The change was not committed in time; it may still be committed later.",
 );

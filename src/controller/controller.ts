@@ -50,7 +50,7 @@ export class Controller {
     quorum.onLeadership((leadership) => {
       if (leadership.isActive && !wasActive) this.#activate(leadership);
       else if (!leadership.isActive && wasActive) {
-        if (!this.#isStopping) options.logger.info("this node is not the active controller any more");
+        if (!this.#isStopping) options.logger.info("this node is no longer the active controller");
         this.#deactivate();
       }
       wasActive = leadership.isActive;

@@ -48,7 +48,7 @@ export function tokenSecret({ config }: ControllerContext, principal: Principal)
   if (!mayHaveTokens(principal)) {
     return refuse(
       ErrorCode.DELEGATION_TOKEN_REQUEST_NOT_ALLOWED,
-      "Tokens are for clients that have logged in, and not with a token.",
+      "Token requests require a client that has authenticated without a delegation token.",
     );
   }
   return config.get("delegation.token.secret.key") ??

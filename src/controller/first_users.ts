@@ -53,7 +53,9 @@ export function firstUserRecords(
   const users = firstUsers(config, disk);
   const file = config.get("cluster.first.users.file");
   if (file !== null && users.length === 0) {
-    throw new UsageError(`cluster.first.users.file (${file}): names no user; wanted lines of NAME:PASSWORD`);
+    throw new UsageError(
+      `cluster.first.users.file (${file}): contains no user; expected lines of NAME:PASSWORD`,
+    );
   }
   return users.map(
     ({ mechanism, name, password, saltedPassword, iterations, ...user }) => {
@@ -81,10 +83,11 @@ export function tellLateUsers(
   }
   if (users.length === 0) return;
   logger.warn(
-    "the cluster has no users: its first ones are made with it, and it was there before they were named",
+    "the cluster has no users: initial users are created only with a new cluster, and this cluster " +
+      "already existed",
     {
       users: [...new Set(users.map(({ name }) => name))].join(", "),
-      do: "sluice user create NAME, over a listener without a login",
+      do: "sluice user create NAME, over a listener without authentication",
     },
   );
 }
@@ -106,7 +109,7 @@ function parsePair(line: string): (FirstUser | string)[] {
   const colon = line.indexOf(":");
   const name = line.slice(0, colon).trim();
   const password = line.slice(colon + 1);
-  if (colon < 0 || name === "" || password === "") return ["wanted NAME:PASSWORD"];
+  if (colon < 0 || name === "" || password === "") return ["expected NAME:PASSWORD"];
   const user = { name, password, saltedPassword: null, salt: null, iterations: DEFAULT_ITERATIONS };
   return SCRAM_MECHANISMS.map((mechanism) => ({ ...user, mechanism }));
 }
@@ -118,7 +121,7 @@ function parseAddScram(line: string): FirstUser | string {
   const match = /^([^=]+)=\[(.*)\]$/.exec(line);
   const mechanism = scramMechanism(match?.[1] ?? "");
   if (match === null || mechanism === undefined) {
-    return "wanted SCRAM-SHA-256=[name=NAME,password=PASSWORD], or SCRAM-SHA-512 in its place";
+    return "expected SCRAM-SHA-256=[name=NAME,password=PASSWORD], or the same with SCRAM-SHA-512";
   }
   const parts = new Map(
     match[2]!.split(",").map((part) => {
@@ -127,15 +130,15 @@ function parseAddScram(line: string): FirstUser | string {
     }),
   );
   const unknown = [...parts.keys()].filter((part) => !PARTS.includes(part));
-  if (unknown.length > 0) return `there is a part that is none of ${PARTS.join(", ")}`;
+  if (unknown.length > 0) return `unknown field; expected ${PARTS.join(", ")}`;
   const name = parts.get("name") ?? "";
   const password = parts.get("password") ?? null;
   const salted = parts.get("saltedpassword");
   const salt = parts.get("salt");
   const iterations = Number(parts.get("iterations") ?? DEFAULT_ITERATIONS);
-  if (name === "") return "there is no name";
+  if (name === "") return "the name is missing";
   if (!password && (salted === undefined || salt === undefined)) {
-    return "there is neither a password nor a saltedpassword with its salt";
+    return "missing password, or saltedpassword with salt";
   }
   if (!Number.isInteger(iterations) || iterations < MIN_ITERATIONS || iterations > MAX_ITERATIONS) {
     return `iterations must be ${MIN_ITERATIONS} to ${MAX_ITERATIONS}`;

@@ -196,7 +196,7 @@ export class ByteReader {
       const text = decodeUtf8(this.#bytes, at, at + length);
       if (encodeUtf8(text).length <= MAX_STRING_BYTES) return text;
     }
-    throw new DecodeError(`read string at ${at}: it takes more than ${MAX_STRING_BYTES} bytes`);
+    throw new DecodeError(`read string at ${at}: it exceeds ${MAX_STRING_BYTES} bytes`);
   }
 
   /** A string with an int16 length; null for -1. */
@@ -252,7 +252,7 @@ export class ByteReader {
   #checkedArrayLength(length: number, minElementBytes: number): number {
     if (length < -1 || length * minElementBytes > this.remaining) {
       throw new DecodeError(
-        `read array at ${this.position}: ${length} elements do not fit ${this.remaining} bytes`,
+        `read array at ${this.position}: ${length} elements do not fit in ${this.remaining} bytes`,
       );
     }
     if (length > this.#elementsLeft) {
@@ -267,7 +267,7 @@ export class ByteReader {
   /** Checks that a tagged field was read to its end, or skips an unknown one. */
   endTagged(tag: number, after: number): void {
     if (this.position > after) {
-      throw new DecodeError(`read tag ${tag} ending at ${after}: its content is longer`);
+      throw new DecodeError(`read tag ${tag} ending at ${after}: its content exceeds its declared size`);
     }
     this.position = after;
   }

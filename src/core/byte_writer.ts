@@ -243,7 +243,7 @@ export class ByteWriter {
   #refuse(text: string, bytes: number): never {
     const problem = `"${
       text.slice(0, 20)
-    }..." takes ${bytes} bytes; a string in Kafka has at most ${MAX_STRING_BYTES}`;
+    }..." has ${bytes} bytes; a Kafka string is limited to ${MAX_STRING_BYTES}`;
     if (this.refusesLongStrings) throw new UsageError(problem);
     throw new InvariantError(problem);
   }

@@ -26,7 +26,7 @@ function* valueIn(text: string, level: number): Generator<void, unknown> {
   for (const piece of piecesOf(text.slice(ends.from, ends.to))) {
     // Only between the brackets of an empty one there is nothing.
     isBlank ||= /^[ \t\n\r]*$/.test(piece);
-    if (++pieces > 1 && isBlank) throw new SyntaxError("there is a comma and no value");
+    if (++pieces > 1 && isBlank) throw new SyntaxError("missing value next to a comma");
     if (isBlank) continue;
     if (Array.isArray(whole)) yield* addValues(whole, piece, level + 1);
     else yield* addFields(whole, piece, level + 1);
@@ -48,7 +48,7 @@ function* addFields(target: object, piece: string, level: number): Generator<voi
   }
   const colon = piece.indexOf(":", endOfString(piece, piece.indexOf('"') + 1));
   const name = parseDigits(piece.slice(0, Math.max(0, colon)));
-  if (typeof name !== "string") throw new SyntaxError("the name of a field is no string");
+  if (typeof name !== "string") throw new SyntaxError("a field name is not a string");
   setField(target, name, yield* valueIn(piece.slice(colon + 1), level));
 }
 
@@ -87,7 +87,7 @@ function* piecesOf(text: string): Generator<string> {
     if (code === 0x22) at = endOfString(text, at + 1);
     else if (code === 0x5b || code === 0x7b) depth++;
     else if ((code === 0x5d || code === 0x7d) && --depth < 0) {
-      throw new SyntaxError("a bracket is closed twice");
+      throw new SyntaxError("unexpected closing bracket");
     }
     if (code !== 0x2c || (depth > 0 && at < text.length)) continue;
     if (at - item > STEP_CHARACTERS && item > start) {
@@ -100,5 +100,5 @@ function* piecesOf(text: string): Generator<string> {
     start = item;
   }
   // A string that does not end swallows the rest.
-  if (start <= text.length) throw new SyntaxError("a string does not end");
+  if (start <= text.length) throw new SyntaxError("unterminated string");
 }

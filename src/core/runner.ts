@@ -181,7 +181,7 @@ class Run<R> {
       await (awaited instanceof Promise ? awaited : this.#giveWay());
       if (!this.#isGivenUp && this.#work.isStopped?.() === true) {
         this.#isGivenUp = true;
-        throw new Stopped(`${this.#work.what} is to be given up`);
+        throw new Stopped(`${this.#work.what} was cancelled`);
       }
     } catch (error) {
       failure = { error };

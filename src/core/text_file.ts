@@ -34,7 +34,7 @@ export function anyText(bytes: Uint8Array): string {
 /** Why a line is not JSON: what the parser says, or that it holds all lines of a file that old programs have saved. */
 export function notJson(line: string, error: unknown): string {
   return /\}\s*\r\s*\{/.test(line)
-    ? "only carriage returns end the lines of this file; save it with LF or CRLF"
+    ? "this file has CR line endings; save it with LF or CRLF"
     : `it is not JSON: ${messageOf(error)}`;
 }
 

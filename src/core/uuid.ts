@@ -89,7 +89,7 @@ export function uuidFromRandom(randomBytes: (length: number) => Uint8Array): Uui
 /** Parses the text form; throws {@link DecodeError} when it is not one. */
 export function parseUuid(text: string): Uuid {
   if (!/^[A-Za-z0-9_-]{22}$/.test(text)) {
-    throw new DecodeError(`parse uuid "${text}": wanted 22 characters of base64url`);
+    throw new DecodeError(`invalid uuid "${text}": expected 22 characters of base64url`);
   }
   // The last character has four bits too many: other texts of the same id must not count as another id.
   const bytes = new Uint8Array(16);

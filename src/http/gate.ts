@@ -109,7 +109,7 @@ function refuse(problem: Problem, { url }: Request): Response {
 function tooBusy({ maxRequests }: GateLimits): Problem {
   return new Problem(
     503,
-    `${maxRequests} requests are being answered already; http.max.requests allows no more`,
+    `too many requests: ${maxRequests} are in progress, the limit of http.max.requests`,
   );
 }
 

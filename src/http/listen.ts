@@ -15,7 +15,7 @@ export function httpAddress(config: BrokerConfig): Address | null {
   const match = /^(\[[0-9A-Fa-f:.%a-z]+\]|[^:[\]/\s]+):(\d{1,5})$/.exec(text);
   const port = asksForFreePorts(config) ? 0 : Number(match?.[2]);
   if (match === null || port > 65535) {
-    throw new UsageError(`http.listen: "${text}" is not an address; wanted HOST:PORT or off`);
+    throw new UsageError(`http.listen: invalid address "${text}"; expected HOST:PORT or off`);
   }
   const address = { host: match[1]!.replace(/^\[|\]$/g, ""), port };
   const isLocked = config.get("http.tls") &&
@@ -23,8 +23,9 @@ export function httpAddress(config: BrokerConfig): Address | null {
       listenerSetting(config, "ssl.client.auth", { listener: "HTTP" }) === "required");
   if (!isLoopback(address.host) && !isLocked && !config.get("http.allow.remote")) {
     throw new UsageError(
-      `http.listen: other machines reach "${text}", and HTTP asks nobody who they are; wanted an address such as ` +
-        "127.0.0.1:8080, http.tls=true with http.login=true or ssl.client.auth=required, or http.allow.remote=true",
+      `http.listen: "${text}" is reachable from other machines, but HTTP has no authentication; use an ` +
+        "address such as 127.0.0.1:8080, or http.tls=true with http.login=true or " +
+        "ssl.client.auth=required, or http.allow.remote=true",
     );
   }
   return address;
@@ -51,7 +52,7 @@ export async function listenHttp(
   } catch (error) {
     if (isChosen || !(error instanceof NetworkError) || error.code !== "address-in-use") throw error;
     const server = await http.serve({ host: address.host, port: 0 }, handler, tls);
-    logger.info("the port for HTTP is taken, so another one is used", {
+    logger.info("the HTTP port is in use; using another port", {
       taken: address.port,
       port: server.address.port,
     });

@@ -92,7 +92,7 @@ export class HttpLoad {
         // Only now, because the answer to a HEAD request is never read.
         holding ??= this.#hold(total, () => {
           drop();
-          controller.error(new Error("the client took nothing of its answer"));
+          controller.error(new Error("the client did not read its response"));
         });
         const { value } = chunks.next();
         this.#free(
@@ -140,7 +140,7 @@ export class HttpLoad {
     if (this.#bytes < this.#maxBytes) return;
     throw new Problem(
       503,
-      `bodies and answers of others take ${this.#bytes} bytes; http.max.queued.bytes allows ${this.#maxBytes}`,
+      `other requests and responses use ${this.#bytes} bytes; http.max.queued.bytes allows ${this.#maxBytes}`,
     );
   }
 }

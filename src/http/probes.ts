@@ -17,7 +17,7 @@ export function createProbes(context: HttpContext): App {
   registerMetrics(app, context);
   app.onError(leaveToGate);
   app.notFound(() => {
-    throw new Problem(404, "there is nothing here; wanted /metrics, /health, /health/live or /health/ready");
+    throw new Problem(404, "not found; expected /metrics, /health, /health/live or /health/ready");
   });
   return app;
 }

@@ -81,12 +81,12 @@ export class AppendCheck {
       if (maxTimestamp > this.maxTimestamp) this.maxTimestamp = maxTimestamp;
     }
     if (cursor.fault !== null) return this.#refuseFault(cursor.fault, cursor);
-    return records.length === 0 ? refused("invalid-record", "append: no record batch was sent") : null;
+    return records.length === 0 ? refused("invalid-record", "append: missing record batch") : null;
   }
 
   #refuseFault(fault: BatchFault, cursor: BatchCursor): AppendRefused {
     const error = errorOfFault[fault] ?? "corrupt-message";
-    const wanted = fault === "too large" ? `, wanted at most ${this.#config.maxMessageBytes} bytes` : "";
+    const wanted = fault === "too large" ? `, expected at most ${this.#config.maxMessageBytes} bytes` : "";
     return refused(error, `append record batch: ${fault} at ${cursor.at}${wanted}`);
   }
 
@@ -95,14 +95,14 @@ export class AppendCheck {
     if (origin !== "client") return null;
     if (batch.isControl) return refused("invalid-record", "append: a client may not write control records");
     if (batch.producerId >= 0 && (batch.baseSequence < 0 || batch.producerEpoch < 0)) {
-      return refused("invalid-record", `append: producer ${batch.producerId} sent no sequence`);
+      return refused("invalid-record", `append: missing sequence number from producer ${batch.producerId}`);
     }
     if (batch.isTransactional && batch.producerId < 0) {
-      return refused("invalid-record", "append: a transactional batch without a producer id");
+      return refused("invalid-record", "append: missing producer id in a transactional batch");
     }
     // A producer does not know the place of its batch in the log.
     if (batch.baseOffset !== 0) {
-      return refused("invalid-record", `append: a batch at offset ${batch.baseOffset}, wanted 0`);
+      return refused("invalid-record", `append: invalid base offset ${batch.baseOffset}, expected 0`);
     }
     return checked !== undefined ? null : this.#sent.check(batch, this.#config, nowMs);
   }
@@ -165,7 +165,7 @@ export function checkFollowerBatches(
     if (cursor.baseOffset < nextOffset) {
       return refused(
         "unexpected-offset",
-        `append as follower: offset ${cursor.baseOffset}, wanted ${nextOffset}`,
+        `append as follower: offset ${cursor.baseOffset}, expected ${nextOffset}`,
       );
     }
     if (baseOffset < 0) baseOffset = cursor.baseOffset;

@@ -22,7 +22,9 @@ export function decodeCheckpoint(bytes: Uint8Array, fieldsPerEntry: number): str
   if (bytes.length === 0) return [];
   const lines = new TextDecoder().decode(bytes).split("\n");
   if (lines[0]?.trim() !== VERSION) {
-    throw new DecodeError(`read checkpoint: version "${lines[0]?.slice(0, 40)}", wanted ${VERSION}`);
+    throw new DecodeError(
+      `read checkpoint: unsupported version "${lines[0]?.slice(0, 40)}", expected ${VERSION}`,
+    );
   }
   const count = checkpointNumber(lines[1]?.trim());
   const entries: string[][] = [];
@@ -30,12 +32,14 @@ export function decodeCheckpoint(bytes: Uint8Array, fieldsPerEntry: number): str
     if (line.trim() === "") continue;
     const fields = line.trim().split(/\s+/);
     if (fields.length !== fieldsPerEntry) {
-      throw new DecodeError(`read checkpoint: "${line.slice(0, 80)}", wanted ${fieldsPerEntry} fields`);
+      throw new DecodeError(
+        `read checkpoint: invalid line "${line.slice(0, 80)}", expected ${fieldsPerEntry} fields`,
+      );
     }
     entries.push(fields);
   }
   if (entries.length !== count) {
-    throw new DecodeError(`read checkpoint: ${entries.length} entries, wanted ${count}`);
+    throw new DecodeError(`read checkpoint: ${entries.length} entries, expected ${count}`);
   }
   return entries;
 }

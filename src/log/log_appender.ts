@@ -134,7 +134,7 @@ export class LogAppender {
     if (bytes <= segmentBytes) return null;
     return refused(
       "record-list-too-large",
-      `append ${bytes} bytes: wanted at most segment.bytes ${segmentBytes}`,
+      `append ${bytes} bytes: the batch exceeds segment.bytes ${segmentBytes}`,
     );
   }
 

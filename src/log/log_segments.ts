@@ -129,7 +129,7 @@ export class LogSegments {
       const steps = rebuildIndexes(segment, indexIntervalBytes, this.after(segment)?.baseOffset);
       await runSteps(steps, { loop: this.#context, what: "log: indexes" });
       const indexes = segment.indexes!;
-      const message = `built the indexes of ${segment.path(LOG_SUFFIX)} anew`;
+      const message = `rebuilt the indexes of ${segment.path(LOG_SUFFIX)}`;
       this.#context.report({ kind: "rebuilt", log: baseName(this.directory), message });
       segment.indexesBuilt = !segment.sealed || segment.deleted || await isSaved(segment);
       return indexes;

@@ -116,7 +116,7 @@ export class LogTruncation {
     const point = yield* findCut(segment, { from, offset, endOffset: log.endOf(segment) });
     // The place to cut is unknown, and a cut further down would remove acknowledged records.
     if (point === null) {
-      return log.noteDamage(`no sound batch is found before offset ${offset}`, segment.baseOffset);
+      return log.noteDamage(`no valid batch found before offset ${offset}`, segment.baseOffset);
     }
     const endOffset = point.nextOffset ?? segment.baseOffset;
     // The batch that holds the log start offset goes: nothing is left, but offsets are not given twice.

@@ -172,7 +172,7 @@ export class PartitionLog {
   /** The place and kind of the damage that was found last; null when none is known, or all is repaired. */
   get damage(): string | null {
     if (!this.isRepairable) return this.#damage;
-    return this.integrity.needsRepair ? this.#damage ?? "its repair has not ended" : null;
+    return this.integrity.needsRepair ? this.#damage ?? "its repair is not finished" : null;
   }
   /** Whether the log has lost its last records. */
   get isShort(): boolean {
@@ -323,7 +323,7 @@ export class PartitionLog {
     const { isLossAccepted } = this.integrity;
     this.integrity.add({ from: range.from, to: range.to, kind: isLossAccepted ? "accepted" : "lost" });
     const why = isLossAccepted ? "an operator has accepted the loss" : "no replica has a copy";
-    const message = `log ${this.name} has lost ${rangeText(range)}, which readers pass over: ${why}`;
+    const message = `log ${this.name} has lost ${rangeText(range)}, which consumers will skip: ${why}`;
     this.context.report({ kind: "lost", log: this.name, message });
   }
 
@@ -500,7 +500,7 @@ export class PartitionLog {
     this.#parts.epochs.truncateFromStart(target);
     const damage = this.integrity.unreadableFrom(0);
     if (damage !== undefined && damage.to <= target) {
-      const message = `log ${this.name} begins at offset ${target} now, behind the damaged ${
+      const message = `log ${this.name} now starts at offset ${target}, after the damaged ${
         rangeText(damage)
       }`;
       this.context.report({ kind: "repaired", log: this.name, message });

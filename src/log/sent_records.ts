@@ -20,7 +20,8 @@ export const MAX_NAMED = 10_000;
 /** Records that take more than {@link AT_ONCE_BYTES} are decompressed and checked before the append. */
 export const NEEDS_SLICES: AppendRefused = {
   error: "needs-slices",
-  message: `append: the records take more than ${AT_ONCE_BYTES} bytes decompressed, too many for one turn`,
+  message:
+    `append: the records exceed ${AT_ONCE_BYTES} bytes when decompressed, too much to process synchronously`,
 };
 /** How many records are checked in a step: at most a millisecond's work. */
 const RECORDS_AT_ONCE = 16_384;
@@ -104,7 +105,7 @@ export class SentRecords implements SoundRecords {
     const walk = this.#walk;
     try {
       const isSound = walk.pass(bytes, count) && (count < batch.recordsCount || walk.end(bytes));
-      return isSound ? null : invalid("append: the records are not what the header of their batch says");
+      return isSound ? null : invalid("append: the records do not match their batch header");
     } catch (error) {
       return invalid(`append: ${messageOf(error)}`);
     }
@@ -170,7 +171,7 @@ function* refuseRecords(payload: Uint8Array, wanted: Wanted): Generator<void, Ap
     if (endsStep(record)) yield;
     const isKeyMissing = config.cleanupCompact && !record.hasKey;
     const message = isKeyMissing
-      ? "a compacted topic takes no record without a key"
+      ? "a compacted topic requires a key in every record"
       : wrongTimestamp(record, wanted);
     if (message === null) continue;
     if (!isKeyMissing) error = "invalid-timestamp";
@@ -183,7 +184,9 @@ function* refuseRecords(payload: Uint8Array, wanted: Wanted): Generator<void, Ap
 /** Refuses a batch because of some of its records. */
 export function refuseNamed(records: readonly RefusedRecord[], error: AppendError): AppendRefused {
   const [first] = records;
-  const message = `append: ${records.length} records are refused; number ${first!.index}: ${first!.message}`;
+  const message = `append: ${records.length} records were rejected; record ${first!.index}: ${
+    first!.message
+  }`;
   return { error, message, records };
 }
 
@@ -191,11 +194,12 @@ function wrongTimestamp(record: PassedRecord, { batch, config, nowMs }: Wanted):
   const isFixed = batch.timestampType === "LogAppendTime";
   const timestamp = isFixed ? batch.maxTimestamp : addLongs(batch.baseTimestamp, record.timestampDelta);
   if (isFixed && (config.messageTimestampType === "LogAppendTime" || timestamp === NO_TIMESTAMP)) {
-    return "only the broker sets the time of the append";
+    return "only the broker may set the log append time";
   }
   if (isAllowed(timestamp, config, nowMs)) return null;
   const { messageTimestampBeforeMaxMs: before, messageTimestampAfterMaxMs: after } = config;
-  return `timestamp ${timestamp} is not within ${before} ms before and ${after} ms after ${nowMs}`;
+  return `timestamp ${timestamp} is out of range; expected at most ${before} ms before and ${after} ms ` +
+    `after ${nowMs}`;
 }
 
 /** Whether enough records were checked for one step. */
@@ -211,7 +215,7 @@ export function decompressionRefusal(error: unknown, maxBytes: number): AppendRe
 /** After this error a producer sends fewer records at once. */
 function tooLarge(maxBytes: number): AppendRefused {
   const message =
-    `append: the records take more than ${maxBytes} bytes decompressed (max.decompressed.batch.bytes)`;
+    `append: the records exceed ${maxBytes} bytes when decompressed (max.decompressed.batch.bytes)`;
   return { error: "message-too-large", message };
 }
 
@@ -227,8 +231,8 @@ function* checkSizes(
     if (endsStep(record)) yield;
     if (sizeBytes <= maxBytes) continue;
     const message =
-      `${sizeBytes} bytes decompressed, wanted at most ${maxBytes} (max.decompressed.message.bytes)`;
-    return { ...invalid(`append: record ${index} takes ${message}`), records: [{ index, message }] };
+      `${sizeBytes} bytes decompressed, expected at most ${maxBytes} (max.decompressed.message.bytes)`;
+    return { ...invalid(`append: record ${index} has ${message}`), records: [{ index, message }] };
   }
   return null;
 }

@@ -157,8 +157,8 @@ export class MetadataDelta {
     const max = SUPPORTED_FEATURES.get(name)?.max ?? 0;
     if (level > max) {
       throw new DecodeError(
-        `the cluster is at ${name} ${level}, but this version of Sluice understands it up to ${max}: ` +
-          `start a newer Sluice, or the Kafka that raised it`,
+        `the cluster is at ${name} ${level}, but this version of Sluice supports only up to ${max}: start ` +
+          "a newer Sluice, or the Kafka version that raised it",
       );
     }
     this.#features ??= new Map(this.base.features);

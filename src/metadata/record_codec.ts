@@ -82,12 +82,12 @@ export function decodeMetadataRecord(value: Uint8Array | null): MetadataRecord {
   if (type === undefined) throw new DecodeError(`read metadata record: unknown type ${apiKey}`);
   if (!inRange(version, type.message.versions)) {
     throw new DecodeError(
-      `read ${type.name}: version ${version} is not one of 0-${type.message.versions.max}`,
+      `read ${type.name}: unsupported version ${version}; expected 0-${type.message.versions.max}`,
     );
   }
   const data = codecOf(type.message, version).decode(reader);
   if (reader.remaining > 0) {
-    throw new DecodeError(`read ${type.name}: ${reader.remaining} bytes are left over`);
+    throw new DecodeError(`read ${type.name}: ${reader.remaining} unexpected trailing bytes`);
   }
   if (type.name === "UserScramCredentialRecord") copyBytes(data);
   return { type: type.name, data } as MetadataRecord;

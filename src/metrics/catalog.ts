@@ -99,7 +99,7 @@ const traffic = [
   [
     "failedProduceRequests",
     "failed_produce_requests",
-    "Appends that were refused",
+    "Appends that were rejected",
     "FailedProduceRequestsPerSec",
   ],
   ["bytesOut", "bytes_out", "Bytes of record batches sent to consumers", "BytesOutPerSec"],
@@ -113,7 +113,7 @@ const traffic = [
   [
     "failedFetchRequests",
     "failed_fetch_requests",
-    "Reads that were refused",
+    "Reads that were rejected",
     "FailedFetchRequestsPerSec",
   ],
   [
@@ -172,7 +172,7 @@ export const partitionTraffic = trafficMetrics<PartitionSample>("partition", {
 
 export const nodeMetrics: Metrics<NodeSample> = [
   gauge("sluice_node_info", {
-    help: "Who this node is: the value is always 1.",
+    help: "Information about this node in labels; the value is always 1.",
     read: ({ id, clusterId, version, roles }) => [[[id, clusterId, version, roles.join(",")], 1]],
     labels: ["node_id", "cluster_id", "version", "roles"],
     jmx: "kafka.server:type=app-info",
@@ -183,7 +183,7 @@ export const nodeMetrics: Metrics<NodeSample> = [
     labels: ["check"],
   }),
   gauge("sluice_metrics_left_out", {
-    help: "Partitions and groups without metrics of their own, because of the limits.",
+    help: "Partitions and groups whose own metrics are omitted because of the limits.",
     read: (one) => [["partition", one.leftOutPartitions], ["group_partition", one.leftOutGroupPartitions]],
     labels: ["kind"],
   }),
@@ -191,7 +191,7 @@ export const nodeMetrics: Metrics<NodeSample> = [
 
 export const requestMetrics = labelled<ApiSample>(["api"], [
   counter("sluice_requests_total", {
-    help: "Requests that came in.",
+    help: "Requests received.",
     read: (one) => one.requests,
     jmx: "kafka.network:type=RequestMetrics,name=RequestsPerSec,request=*",
   }),
@@ -211,12 +211,12 @@ export const requestMetrics = labelled<ApiSample>(["api"], [
     read: (one) => one.responseBytes,
   }),
   histogram("sluice_request_duration_seconds", {
-    help: "From the last byte of a request to the last byte of its response.",
+    help: "Time from the last byte of a request to the last byte of its response.",
     read: (one) => one.total,
     jmx: "kafka.network:type=RequestMetrics,name=TotalTimeMs,request=*",
   }),
   histogram("sluice_request_phase_duration_seconds", {
-    help: "Where the time of requests goes: queue, local, remote, response_queue, send.",
+    help: "Request time by phase: queue, local, remote, response_queue, send.",
     read: ({ name, phases }) => PHASES.map((phase) => [[name, phase], phases[phase]]),
     labels: ["api", "phase"],
     jmx:
@@ -239,7 +239,7 @@ export const throttleMetrics = labelled<ThrottleSample>(["quota"], [
 
 export const connectionMetrics: Metrics<ConnectionSample> = [
   gauge("sluice_connections", {
-    help: "Connections of clients and other nodes that are open.",
+    help: "Open connections from clients and other nodes.",
     read: (one) => one.open,
     jmx: "kafka.server:type=socket-server-metrics connection-count",
   }),
@@ -249,7 +249,7 @@ export const connectionMetrics: Metrics<ConnectionSample> = [
     jmx: "kafka.server:type=socket-server-metrics connection-creation-total",
   }),
   counter("sluice_connections_refused_total", {
-    help: "Connections that were refused because of a limit.",
+    help: "Connections that were rejected because of a limit.",
     read: (one) => one.refused,
   }),
   counter("sluice_protocol_errors_total", {
@@ -257,12 +257,12 @@ export const connectionMetrics: Metrics<ConnectionSample> = [
     read: (one) => one.protocolErrors,
   }),
   counter("sluice_logins_total", {
-    help: "Logins that succeeded: with SASL, or with TLS where certificates say who clients are.",
+    help: "Successful logins, with SASL or a TLS client certificate.",
     read: (one) => one.logins,
     jmx: "kafka.server:type=socket-server-metrics successful-authentication-total",
   }),
   counter("sluice_failed_logins_total", {
-    help: "Logins that were refused, and failed TLS handshakes.",
+    help: "Logins that were rejected, and failed TLS handshakes.",
     read: (one) => one.failedLogins,
     jmx: "kafka.server:type=socket-server-metrics failed-authentication-total",
   }),
@@ -270,16 +270,16 @@ export const connectionMetrics: Metrics<ConnectionSample> = [
 
 export const partitionMetrics = labelled<PartitionSample>(["topic", "partition"], [
   gauge("sluice_partition_log_start_offset", {
-    help: "The first offset that is kept.",
+    help: "The log start offset.",
     read: (one) => one.logStartOffset,
     jmx: "kafka.log:type=Log,name=LogStartOffset,topic=*,partition=*",
   }),
   gauge("sluice_partition_high_watermark", {
-    help: "The end of the records that consumers can read.",
+    help: "The high watermark: the end of the records that consumers can read.",
     read: (one) => one.highWatermark,
   }),
   gauge("sluice_partition_last_stable_offset", {
-    help: "The end of the records that consumers of committed records can read.",
+    help: "The last stable offset: the end of the records that read_committed consumers can read.",
     read: (one) => one.lastStableOffset,
   }),
   gauge("sluice_partition_last_stable_offset_lag", {
@@ -292,7 +292,7 @@ export const partitionMetrics = labelled<PartitionSample>(["topic", "partition"]
     read: led((one) => one.openTransactions),
   }),
   gauge("sluice_partition_oldest_transaction_seconds", {
-    help: "How long the transaction is open that holds back committed reads; 0 without one.",
+    help: "Age of the open transaction that blocks read_committed consumers; 0 if there is none.",
     read: led((one) => one.oldestTransactionSeconds),
   }),
   gauge("sluice_partition_log_end_offset", {
@@ -311,17 +311,17 @@ export const partitionMetrics = labelled<PartitionSample>(["topic", "partition"]
     jmx: "kafka.log:type=Log,name=NumLogSegments,topic=*,partition=*",
   }),
   gauge("sluice_partition_remote_size_bytes", {
-    help: "How much of the partition is in remote storage.",
+    help: "Bytes of the partition in remote storage.",
     read: ({ remote }) => remote && remote.sizeBytes,
     jmx: "kafka.server:type=BrokerTopicMetrics,name=RemoteLogSizeBytes,topic=*",
   }),
   gauge("sluice_partition_remote_copy_lag_bytes", {
-    help: "Closed segments that are not copied to remote storage yet, so that the disk keeps them.",
+    help: "Bytes of closed segments that are not yet copied to remote storage.",
     read: ({ remote }) => remote && remote.copyLagBytes,
     jmx: "kafka.server:type=BrokerTopicMetrics,name=RemoteCopyLagBytes,topic=*",
   }),
   gauge("sluice_partition_remote_failing", {
-    help: "Whether remote storage did not do what was last asked of it; the log says why.",
+    help: "Whether the last remote storage operation failed; the log has the cause.",
     read: ({ remote }) => remote && remote.failure !== null,
   }),
   gauge("sluice_partition_remote_segments", {
@@ -335,7 +335,7 @@ export const partitionMetrics = labelled<PartitionSample>(["topic", "partition"]
     jmx: "kafka.server:type=BrokerTopicMetrics,name=RemoteCopyLagSegments,topic=*",
   }),
   counter("sluice_partition_remote_copied_bytes_total", {
-    help: "How much was copied to remote storage.",
+    help: "Bytes copied to remote storage.",
     read: ({ remote }) => remote && remote.copiedBytes,
     jmx: "kafka.server:type=BrokerTopicMetrics,name=RemoteCopyBytesPerSec,topic=*",
   }),
@@ -345,12 +345,12 @@ export const partitionMetrics = labelled<PartitionSample>(["topic", "partition"]
     jmx: "kafka.server:type=BrokerTopicMetrics,name=RemoteCopyRequestsPerSec,topic=*",
   }),
   counter("sluice_partition_remote_copy_errors_total", {
-    help: "How often copying to remote storage, or removing from there, failed.",
+    help: "Failed uploads to and deletions from remote storage.",
     read: ({ remote }) => remote && remote.copyErrors,
     jmx: "kafka.server:type=BrokerTopicMetrics,name=RemoteCopyErrorsPerSec,topic=*",
   }),
   counter("sluice_partition_remote_fetched_bytes_total", {
-    help: "How much was read from remote storage for consumers.",
+    help: "Bytes read from remote storage for consumers.",
     read: ({ remote }) => remote && remote.fetchedBytes,
     jmx: "kafka.server:type=BrokerTopicMetrics,name=RemoteFetchBytesPerSec,topic=*",
   }),
@@ -383,12 +383,12 @@ export const partitionMetrics = labelled<PartitionSample>(["topic", "partition"]
     jmx: "kafka.cluster:type=Partition,name=InSyncReplicasCount,topic=*,partition=*",
   }),
   gauge("sluice_partition_under_replicated", {
-    help: "Whether a replica of a partition that is led here is not in sync.",
+    help: "Whether a partition led by this broker has an out-of-sync replica.",
     read: led((one) => one.isUnderReplicated),
     jmx: "kafka.cluster:type=Partition,name=UnderReplicated,topic=*,partition=*",
   }),
   gauge("sluice_partition_under_min_isr", {
-    help: "Whether fewer replicas of a partition that is led here are in sync than min.insync.replicas.",
+    help: "Whether a partition led by this broker has fewer in-sync replicas than min.insync.replicas.",
     read: led((one) => one.isUnderMinIsr),
     jmx: "kafka.cluster:type=Partition,name=UnderMinIsr,topic=*,partition=*",
   }),
@@ -420,7 +420,7 @@ export const storageMetrics = labelled<DiskSample>(["directory"], [
     read: (one) => one.totalBytes - one.freeBytes,
   }),
   gauge("sluice_log_directory_full", {
-    help: "Whether producers are refused because the disk is nearly full.",
+    help: "Whether producers are rejected because the disk is nearly full.",
     read: (one) => one.isFull,
   }),
   gauge("sluice_log_directory_offline", {
@@ -429,7 +429,7 @@ export const storageMetrics = labelled<DiskSample>(["directory"], [
     jmx: "kafka.log:type=LogManager,name=LogDirectoryOffline,logDirectory=*",
   }),
   gauge("sluice_log_directory_unchecked_logs", {
-    help: "Logs that are not checked yet after an unclean stop, and do not serve.",
+    help: "Logs that are unavailable because they are not yet checked after an unclean shutdown.",
     read: (one) => one.uncheckedLogs,
     jmx: "kafka.log:type=LogManager,name=remainingLogsToRecover,dir=*",
   }),
@@ -445,11 +445,11 @@ export const groupMetrics = labelled<GroupSample>(["group"], [
     read: (one) => one.generation,
   }),
   gauge("sluice_group_lag_records", {
-    help: "How many records a group is behind in all partitions led here.",
+    help: "The lag of a group, in records, over all partitions led by this broker.",
     read: ({ partitions }) => partitions.reduce((sum, { lag }) => sum + Math.max(0, lag), 0),
   }),
   gauge("sluice_group_max_lag_seconds", {
-    help: "How long the oldest record that a group has not consumed has been there.",
+    help: "Age of the oldest record that a group has not consumed.",
     read: ({ partitions }) =>
       ifKnown(partitions.reduce((most, { lagSeconds }) => Math.max(most, lagSeconds), -1)),
   }),
@@ -466,7 +466,7 @@ export const groupPartitionMetrics = labelled<GroupPartitionSample>(["group", "t
     jmx: "kafka.consumer:type=consumer-fetch-manager-metrics,client-id=* records-lag (of the consumer)",
   }),
   gauge("sluice_group_partition_lag_seconds", {
-    help: "How long the first record of a partition that a group has not consumed has been there.",
+    help: "Age of the oldest record in a partition that a group has not consumed.",
     read: (one) => ifKnown(one.lagSeconds),
   }),
 ]);
@@ -494,7 +494,7 @@ export const quorumMetrics: Metrics<QuorumSample> = [
     jmx: "kafka.server:type=raft-metrics high-watermark",
   }),
   gauge("sluice_quorum_log_end_offset", {
-    help: "Where the metadata log ends.",
+    help: "The end offset of the metadata log.",
     read: (one) => one.logEndOffset,
     jmx: "kafka.server:type=raft-metrics log-end-offset",
   }),
@@ -508,7 +508,7 @@ export const quorumMetrics: Metrics<QuorumSample> = [
     read: (one) => Math.max(0, one.highWatermark - 1 - one.appliedOffset),
   }),
   gauge("sluice_quorum_apply_lag_seconds", {
-    help: "How long committed metadata have waited to be applied here.",
+    help: "How long committed metadata has been waiting to be applied on this node.",
     read: (one) => one.applyLagMs / 1000,
     jmx: "kafka.server:type=broker-metadata-metrics last-applied-record-lag-ms",
   }),
@@ -518,7 +518,7 @@ export const quorumMetrics: Metrics<QuorumSample> = [
     jmx: "kafka.server:type=raft-metrics (counted from current-epoch)",
   }),
   histogram("sluice_quorum_commit_duration_seconds", {
-    help: "From an append to its commit, on the leader.",
+    help: "Time from an append to its commit, on the leader.",
     read: (one) => one.commitLatency,
     jmx: "kafka.server:type=raft-metrics commit-latency-{avg,max}",
   }),
@@ -532,7 +532,8 @@ export const quorumMetrics: Metrics<QuorumSample> = [
 
 export const gossipMetrics: Metrics<GossipSample> = [
   gauge("sluice_gossip_nodes", {
-    help: "The other nodes, by their state over UDP; unheard are those whose datagrams have never arrived.",
+    help:
+      "Other nodes, by their gossip state; unheard means that no datagram has ever arrived from the node.",
     read: (one) => Object.entries(one.members),
     labels: ["state"],
   }),
@@ -602,19 +603,19 @@ export const controllerMetrics: Metrics<ControllerSample> = [
 
 export const httpMetrics: Metrics<HttpSample> = [
   counter("sluice_http_requests_total", {
-    help: "HTTP requests that were answered, by the kind of status.",
+    help: "Completed HTTP requests, by status class.",
     read: ({ answers }) => [2, 3, 4, 5].map((digit) => [`${digit}xx`, answers[digit]!]),
     labels: ["status"],
   }),
   gauge("sluice_http_requests_in_flight", {
-    help: "HTTP requests that are being answered.",
+    help: "HTTP requests in progress.",
     read: (one) => one.active,
   }),
 ];
 
 export const processMetrics: Metrics<ProcessSample & { readonly startedMs: number }> = [
   counter("process_cpu_seconds_total", {
-    help: "Processor time of user and system.",
+    help: "User and system CPU time.",
     read: (one) => one.cpuUserSeconds + one.cpuSystemSeconds,
   }),
   gauge("process_resident_memory_bytes", {
@@ -642,9 +643,8 @@ export const processMetrics: Metrics<ProcessSample & { readonly startedMs: numbe
     read: (one) => one.loopDelay,
   }),
   gauge("sluice_longest_turn_seconds", {
-    help:
-      "The longest time of the last five minutes for which an API, a path or a task kept everybody else waiting; " +
-      '"unknown" is none of those that are measured, or something else on the machine.',
+    help: "The longest time in the last five minutes that an API, a path or a task blocked the event loop. " +
+      '"unknown" means an unmeasured task or another process on the machine.',
     read: ({ longestTurns }) => Array.from(longestTurns, ([of, ms]) => [of, ms / 1000]),
     labels: ["of"],
   }),

@@ -37,8 +37,8 @@ async function remoteStorageOf(
   if (url === null) {
     if (note.url === null) return null;
     throw new UsageError(
-      `remote.storage.url: is not set, and consumers would miss what this node has stored in ${note.url}; set it ` +
-        `again, or remove ${note.path} when no topic needs it`,
+      `remote.storage.url: is not set, but this node has stored records in ${note.url} that consumers ` +
+        `could no longer read; set it again, or remove ${note.path} if no topic needs them`,
     );
   }
   if (options.remoteStorage !== undefined) return options.remoteStorage({ url, note });
@@ -137,7 +137,7 @@ export class BrokerPart {
     const { acls } = this.broker.image;
     if (acls.size === 0 || this.#place.config.get("authorizer.class.name") !== "") return;
     this.#context.logger.warn(
-      "there are ACLs, but without authorizer.class.name every client may do everything",
+      "ACLs exist but are not enforced, because authorizer.class.name is not set",
       { count: acls.size },
     );
   }

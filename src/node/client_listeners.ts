@@ -127,14 +127,14 @@ export class ClientListeners {
       const before = this.#open.get(name);
       if (before !== undefined && before.protocol !== protocol) {
         throw new UsageError(
-          `listener.security.protocol.map: ${name} is open with ${before.protocol}, which cannot change while it is; ` +
-            "wanted another name for a listener with another protocol",
+          `listener.security.protocol.map: cannot change the protocol of the open listener ${name} from ` +
+            `${before.protocol}; use a new listener name for another protocol`,
         );
       }
       const isMapped = mappedProtocol(trial, name) ?? securityProtocolNamed(name);
       if (before === undefined && isMapped === undefined) {
         throw new UsageError(
-          `listeners: "${name}" has no security protocol; wanted it in listener.security.protocol.map too`,
+          `listeners: "${name}" has no security protocol; add it to listener.security.protocol.map`,
         );
       }
       this.#context.loginOf(trial, name);
@@ -150,7 +150,7 @@ export class ClientListeners {
     try {
       wanted = new Map(configuredListeners(config, "broker").map((one) => [one.name, one]));
     } catch (error) {
-      logger.error("the listeners stay as they are", { reason: messageOf(error) });
+      logger.error("the listeners were not changed", { reason: messageOf(error) });
       return false;
     }
     const fixed = this.#open.get(this.#among);
@@ -260,10 +260,10 @@ function refuseFixed(config: BrokerConfig, trial: BrokerConfig, among: string): 
   for (const name of new Set([...before.keys(), ...after.keys()])) {
     const [old, now] = [before.get(name), after.get(name)];
     if (old !== undefined && now !== undefined && isSame(old, now)) continue;
-    const whose = name === among ? "the listener between the brokers" : "a listener of the controllers";
-    const wanted = old === undefined ? "it left out" : `${name}://${formatAddress(old.address)} to stay`;
+    const whose = name === among ? "the inter-broker listener" : "a controller listener";
+    const wanted = old === undefined ? "no such listener" : `${name}://${formatAddress(old.address)} to stay`;
     throw new UsageError(
-      `listeners: ${name} is ${whose}, which changes only in the configs that a node starts with; wanted ${wanted}`,
+      `listeners: ${name} is ${whose}, which cannot change without a restart; expected ${wanted}`,
     );
   }
 }

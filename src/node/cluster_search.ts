@@ -77,7 +77,7 @@ export async function findCluster(
 ): Promise<ClusterFacts> {
   const { clock, timers } = options;
   const deadlineMs = clock.monotonicMs() + timeoutMs;
-  const logWaiting = waitingLog(options, "waiting for a node of the cluster to join");
+  const logWaiting = waitingLog(options, "waiting for a cluster node to respond before joining");
   for (let backoffMs = FIRST_BACKOFF_MS;; backoffMs = Math.min(backoffMs * 2, MAX_BACKOFF_MS)) {
     const reasons: string[] = [];
     for (const member of members) {
@@ -90,7 +90,7 @@ export async function findCluster(
     }
     if (clock.monotonicMs() + backoffMs > deadlineMs) {
       const { setting = "cluster.join" } = options;
-      throw new UnreachableError(`${setting}: no node of the cluster answers (${reasons.join("; ")})`);
+      throw new UnreachableError(`${setting}: no node of the cluster responds (${reasons.join("; ")})`);
     }
     logWaiting(reasons.join("; "));
     await timers.sleep(backoffMs);
@@ -118,9 +118,8 @@ async function askMember(member: Address, options: ClusterSearchOptions): Promis
     const controllers = [...endpoints.values()].filter((one) => one !== undefined);
     if (controllers.length === 0 || controllers.some(({ host }) => host === MEMORY_HOST)) {
       throw new UsageError(
-        `${options.setting ?? "cluster.join"}: ${
-          formatAddress(member)
-        } does not tell where its controllers listen; is it Sluice?`,
+        `${options.setting ?? "cluster.join"}: ${formatAddress(member)} did not report the addresses of ` +
+          "its controllers; is it a Sluice node?",
       );
     }
     const known = [...partition?.currentVoters ?? [], ...partition?.observers ?? []];
@@ -165,7 +164,7 @@ const isNobodyThere: ReadonlySet<string> = new Set(["refused", "unresolved", "ti
 function checkError(what: string, code: number): void {
   if (code === ErrorCode.NONE) return;
   const reason = code === ErrorCode.CLUSTER_AUTHORIZATION_FAILED
-    ? "super.users of the cluster has to name the user of this node, which the log of the other node tells"
+    ? "add this node's user to super.users of the cluster; the log of the other node shows the user name"
     : null;
   throw new BrokerError(what, code, reason);
 }

@@ -34,7 +34,9 @@ export interface NodeMetas {
 export function nodeDirectories(config: BrokerConfig, { disk, logger }: DirectoryWorld): NodeDirectories {
   const logs = config.get("log.dirs") ?? config.get("log.dir");
   if (logs.length === 0 || new Set(logs).size < logs.length) {
-    throw new UsageError(`log.dirs: "${logs.join(",")}" must name one or more directories, each once`);
+    throw new UsageError(
+      `log.dirs: invalid value "${logs.join(",")}"; expected one or more directories without duplicates`,
+    );
   }
   const wanted = config.get("metadata.log.dir") ?? logs[0]!;
   const metadata = logs.find((path) => isSamePath(path, wanted)) ?? wanted;

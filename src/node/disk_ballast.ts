@@ -53,7 +53,7 @@ export class DiskBallast {
       const size = disk.exists(this.#path) ? disk.fileSize(this.#path) : 0;
       if (size > 0 && freeBytes < wanted / 2) {
         this.#resize(size, 0);
-        logger.warn("the disk is full: what was kept free for the metadata is used now", { bytes: size });
+        logger.warn("the disk is full: using the space reserved for metadata", { bytes: size });
       } else if (mayFill && size < wanted && freeBytes > wanted * FREE_SPACE_FACTOR) {
         this.#resize(size, Math.min(wanted, size + PIECE_BYTES));
       }

@@ -152,8 +152,9 @@ export class GossipPart {
       this.#setMembers([]);
       this.#setMembers([...this.#peers.keys()]);
     } catch (error) {
-      const effect = "if this node freezes or loses its network, it is replaced only when its session ends";
-      logger.warn("no gossip with other nodes over UDP", { reason: messageOf(error), effect });
+      const effect =
+        "if this node freezes or loses its network, it is replaced only after its session timeout";
+      logger.warn("UDP gossip with other nodes is unavailable", { reason: messageOf(error), effect });
     }
   }
 

@@ -30,7 +30,7 @@ export function tellIdleConfigs(config: BrokerConfig, logger: Logger): void {
     const names = idleIn(config, settings).filter((name) => !told.has(name));
     if (names.length === 0) return;
     for (const name of names) told.add(name);
-    logger.info("these configs are set, and Sluice does not act on them", { names: names.join(", ") });
+    logger.info("these configs are set but have no effect in Sluice", { names: names.join(", ") });
   };
   tell(new Map([...config.statics].map(([name, { text }]) => [name, text])));
   config.onChange(() => tell(new Map([...config.clusterDefaults, ...config.overrides])));
@@ -47,7 +47,7 @@ export function tellLostNames(config: BrokerConfig, logger: Logger): void {
   for (const [name, values, known] of named) {
     for (const value of values) {
       if (value === undefined || known.includes(value)) continue;
-      logger.warn("a config names a listener or directory that this node does not have", {
+      logger.warn("a config refers to an unknown listener or directory", {
         config: name,
         value,
         wanted: known.join(" or "),

@@ -37,7 +37,7 @@ export class IpLimits {
     const unknown = await this.#hosts.find(this.#limits.map(([host]) => host));
     if (unknown.length === 0) return;
     this.#logger.warn(
-      "hosts in max.connections.per.ip.overrides have no address, and no limit of their own",
+      "cannot resolve hosts in max.connections.per.ip.overrides; their overrides are ignored",
       {
         hosts: unknown.join(", "),
       },

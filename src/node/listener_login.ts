@@ -95,7 +95,7 @@ class CurrentLogin implements ListenerLogin {
     try {
       this.#current = this.#make();
     } catch (error) {
-      this.#logger.error("the new configs of logins cannot be used, the last ones stay", {
+      this.#logger.error("invalid authentication configs; keeping the previous ones", {
         reason: messageOf(error),
       });
     }
@@ -171,8 +171,8 @@ function enabledMechanisms(config: BrokerConfig, listener: string): readonly Sas
   const unknown = configured.find((one) => !isSaslMechanism(one));
   if (unknown === undefined && configured.length > 0) return configured.filter(isSaslMechanism);
   throw new UsageError(
-    `sasl.enabled.mechanisms: listener ${listener} cannot offer "${unknown ?? ""}"; ` +
-      `wanted some of ${SASL_MECHANISMS.join(", ")}`,
+    `sasl.enabled.mechanisms: listener ${listener} does not support "${unknown ?? ""}"; expected one or ` +
+      `more of ${SASL_MECHANISMS.join(", ")}`,
   );
 }
 

@@ -33,7 +33,7 @@ function parseListener(
   const port = Number(match?.[3]);
   if (match === null || port > 65535) {
     throw new UsageError(
-      `${config}: "${text}" is not a listener; wanted NAME://HOST:PORT, such as PLAINTEXT://127.0.0.1:9092`,
+      `${config}: invalid listener "${text}"; expected NAME://HOST:PORT, such as PLAINTEXT://127.0.0.1:9092`,
     );
   }
   const host = match[2]!.replace(/^\[|\]$/g, "");
@@ -58,7 +58,7 @@ export function configuredListeners(
   for (const text of config.get("listeners")) {
     const { name, address } = parseListener("listeners", text);
     if (names.has(name)) {
-      throw new UsageError(`listeners: "${name}" is there twice; wanted one listener a name`);
+      throw new UsageError(`listeners: duplicate name "${name}"; each listener needs a unique name`);
     }
     names.add(name);
     if (controllerNames.has(name) === (role === "controller")) {

@@ -90,22 +90,25 @@ export class LogReports {
     if (event.kind === "uncleanable") return this.#logger.warn("a log is not compacted", fields);
     if (event.kind === "compacted") return this.#logger.debug("compacted a log", fields);
     if (event.kind === "unflushed") {
-      return this.#logger.warn("stopped before all logs were flushed: the next start recovers them", fields);
+      return this.#logger.warn(
+        "stopped before all logs were flushed; they will be recovered at the next start",
+        fields,
+      );
     }
     if (event.kind === "moved") {
-      return this.#logger.warn("a log has moved, and something is left of it", fields);
+      return this.#logger.warn("moved a log, but failed to delete its old files", fields);
     }
     if (event.kind === "rebuilt") return this.#logger.warn("rebuilt a file of a log", fields);
     this.#recovered++;
     this.#scannedBytes += event.scannedBytes;
     if (event.cutBytes === 0) this.#logger.debug("recovered a log", fields);
-    else this.#logger.warn("recovered a log and cut its end", fields);
+    else this.#logger.warn("recovered a log and truncated its end", fields);
   }
 
   #onUnchecked(logs: number, bytes: number): void {
     this.#unchecked = logs;
     if (logs === 0) return this.onOpened();
-    this.#logger.info("logs are checked after an unclean stop; each serves as soon as it is", {
+    this.#logger.info("checking logs after an unclean shutdown; each log is available once it is checked", {
       logs,
       bytes,
     });
@@ -115,7 +118,7 @@ export class LogReports {
   onOpened(): void {
     if (this.#recovered === 0 || this.#unchecked > 0) return;
     const fields = { logs: this.#recovered, verifiedBytes: this.#scannedBytes };
-    this.#logger.info("recovered logs after an unclean stop", fields);
+    this.#logger.info("recovered logs after an unclean shutdown", fields);
     this.#recovered = this.#scannedBytes = 0;
   }
 }

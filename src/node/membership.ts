@@ -65,8 +65,8 @@ export async function findMembership(
   const wantedId = config.get("cluster.id");
   if (existing === null && found !== null && wantedId !== null && wantedId !== found.clusterId) {
     throw new UsageError(
-      `cluster.id: "${wantedId}" is not the cluster of ${members.map(formatAddress).join()}, which is ` +
-        `${found.clusterId}; wanted that, or none, to join it`,
+      `cluster.id: "${wantedId}" does not match the cluster at ${members.map(formatAddress).join()}, ` +
+        `which is ${found.clusterId}; set that id, or none, to join it`,
     );
   }
   const controllers = found?.controllers ?? notes.controllers;
@@ -96,7 +96,7 @@ async function lookFor(
     return await findCluster(members, 0, search);
   } catch (error) {
     if (!(error instanceof UnreachableError)) throw error;
-    search.logger.info("starting with what this node knows of its cluster", { reason: messageOf(error) });
+    search.logger.info("starting with the cached addresses of the cluster", { reason: messageOf(error) });
     return null;
   }
 }
@@ -125,7 +125,7 @@ export async function nodeIdOf(
     const id = config.get("node.id");
     if (id !== joining?.leaderId) return id;
     throw new UsageError(
-      `node.id: "${id}" is taken, by the active controller of the cluster; wanted another, or none`,
+      `node.id: "${id}" is in use by the active controller of the cluster; set another id, or none`,
     );
   }
   if (joining === null) return existing?.nodeId ?? config.get("node.id");
@@ -161,7 +161,7 @@ async function registerAs(
     await search.timers.sleep(RETRY_MS);
     facts = await findCluster(facts.controllers, FIRST_JOIN_TIMEOUT_MS, search);
   }
-  throw new UnreachableError(`cluster.join: no node id could be had: ${reason}`);
+  throw new UnreachableError(`cluster.join: failed to get a node id: ${reason}`);
 }
 
 async function tryId(

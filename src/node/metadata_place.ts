@@ -16,15 +16,15 @@ export function checkMetadataPlace({ logs, metadata }: NodeDirectories, disk: Di
   const actual = logs.find((directory) => disk.exists(`${directory}/${METADATA_LOG}`));
   if (actual !== undefined) {
     throw new UsageError(
-      `metadata.log.dir: the metadata log is in ${actual}, not in ${metadata}; wanted metadata.log.dir=${actual}, ` +
-        "or that directory first in log.dirs",
+      `metadata.log.dir: the metadata log is in ${actual}, not in ${metadata}; expected ` +
+        `metadata.log.dir=${actual}, or that directory first in log.dirs`,
     );
   }
   const partitions = logs.reduce((count, directory) => count + partitionCount(disk, directory), 0);
   if (partitions === 0) return;
   const message =
-    "the metadata log is missing beside logs of partitions: those that the cluster does not know " +
-    "will be set aside, not deleted. To have them back, stop this node, restore the metadata log, and rename " +
+    "the metadata log is missing, but partition logs exist: partitions unknown to the cluster will be " +
+    "renamed, not deleted. To restore them, stop this node, restore the metadata log, and rename " +
     "TOPIC-PARTITION.ID-stray to TOPIC-PARTITION";
   logger.error(message, { missing: `${metadata}/${METADATA_LOG}`, partitions });
 }

@@ -43,7 +43,7 @@ export function readNotes(disk: Disk, directory: string): NodeNotes {
   );
   const controllerPort = Number(entries.get("controller.port") ?? 0);
   if (!Number.isInteger(controllerPort) || controllerPort < 0 || controllerPort > 65535) {
-    throw new UsageError(`read ${path}: controller.port "${entries.get("controller.port")}" is not a port`);
+    throw new UsageError(`read ${path}: invalid controller.port "${entries.get("controller.port")}"`);
   }
   const controllers = (entries.get("controllers") ?? "").split(",").filter((one) => one !== "");
   const logDirs = [...entries].flatMap(([name, value]): [string, Uuid][] =>

@@ -158,7 +158,9 @@ export class NodeTls {
 
   async #open(listener: string): Promise<KeptTls> {
     const { platform: { tls, disk, clock, timers }, logger } = this.#options;
-    if (tls === undefined) throw new UsageError(`listener ${listener}: there is no TLS on this platform`);
+    if (tls === undefined) {
+      throw new UsageError(`listener ${listener}: TLS is not supported on this platform`);
+    }
     const configs = this.#configsOf(listener, () => this.#config);
     try {
       return await KeptTls.open({ tls, configs, disk, clock, timers, logger, name: `listener ${listener}` });
@@ -170,8 +172,8 @@ export class NodeTls {
 
 function withoutKey(listener: string): UsageError {
   return new UsageError(
-    `listener ${listener}: TLS needs a key and a certificate; wanted ssl.keystore.location, or ssl.keystore.key and ` +
-      `ssl.keystore.certificate.chain ("sluice certificate" makes them)`,
+    `listener ${listener}: TLS needs a key and a certificate; expected ssl.keystore.location, or ` +
+      'ssl.keystore.key and ssl.keystore.certificate.chain ("sluice certificate" creates them)',
   );
 }
 

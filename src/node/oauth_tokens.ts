@@ -51,15 +51,16 @@ export function tokenCheck(
 
 function missing(name: string, instead: string): UsageError {
   return new UsageError(
-    `${name}: OAUTHBEARER needs it to know whose tokens are good; or set ${instead}=true`,
+    `${name}: required for OAUTHBEARER to validate tokens; set it, or set ${instead}=true`,
   );
 }
 
 function unsecuredCheck(jaas: JaasEntry | null, { clock }: Platform): CheckToken {
   if (jaas === null) {
     throw new UsageError(
-      "sasl.oauthbearer.jwks.endpoint.url: OAUTHBEARER needs the keys of the identity provider; for tests, a JAAS " +
-        "line with OAuthBearerLoginModule for the listener allows tokens that nobody has signed",
+      "sasl.oauthbearer.jwks.endpoint.url: required for OAUTHBEARER to get the keys of the identity " +
+        "provider; for tests, a JAAS config with OAuthBearerLoginModule on the listener allows unsigned " +
+        "tokens",
     );
   }
   const subjectClaim = jaas.options.get("unsecuredValidatorPrincipalClaimName") ?? "sub";

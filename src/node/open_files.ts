@@ -31,7 +31,7 @@ export function warnOfFewFiles(disk: Pick<Disk, "openFilesLimit">, logger: Logge
   const { openFilesLimit = 0 } = disk;
   if (openFilesLimit === 0 || openFilesLimit >= RECOMMENDED_FILES) return;
   const message =
-    "the limit of open files is low: with many partitions files are opened again and again, and " +
-    "connections beyond the limit are refused. Raise it with ulimit -n, or LimitNOFILE= of systemd";
+    "the open file limit is low: with many partitions, files are reopened often and connections over the " +
+    "limit are rejected. Raise it with ulimit -n, or LimitNOFILE= in systemd";
   logger.warn(message, { limit: openFilesLimit, connections: connectionsWithin(disk), wanted: 100_000 });
 }

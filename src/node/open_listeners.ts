@@ -8,8 +8,8 @@ export function warnOfOpenListeners(listeners: readonly ConfiguredListener[], lo
   for (const { name, address, protocol } of listeners) {
     if (protocol.endsWith("SSL") || isLoopback(address.host)) continue;
     const danger = protocol === "PLAINTEXT"
-      ? "other machines reach a listener that has no TLS and asks for no login"
-      : "other machines reach a listener that has no TLS: records can be read along";
+      ? "a listener without TLS and authentication is reachable from other machines"
+      : "a listener without TLS is reachable from other machines: traffic is not encrypted";
     const { host, port } = address;
     logger.warn(danger, {
       listener: name,

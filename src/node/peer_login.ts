@@ -78,9 +78,9 @@ function peerLogin(
   const login = configuredLogin(mechanism, jaas, { tokens, platform });
   if (login !== null) return login;
   const error = new UsageError(
-    `${use.mechanism}: a node logs in to the others at listener ${listener}, and cannot with ${mechanism}; ` +
-      `wanted one of ${SASL_MECHANISMS.join(", ")}, and username and password in listener.name.` +
-      `${listener.toLowerCase()}.${mechanism.toLowerCase()}.sasl.jaas.config`,
+    `${use.mechanism}: this node cannot authenticate to other nodes on listener ${listener} with ` +
+      `${mechanism}; expected one of ${SASL_MECHANISMS.join(", ")}, with username and password in ` +
+      `listener.name.${listener.toLowerCase()}.${mechanism.toLowerCase()}.sasl.jaas.config`,
   );
   if (!config.isSingleNode) throw error;
   // A single node has no peers to log in to. If others join it, their errors say what is missing.

@@ -20,7 +20,7 @@ export function refuseUnmappedListeners(config: BrokerConfig): void {
     const name = value.trim().replace(/:\/\/.*$/, "");
     const isKnown = mappedProtocol(config, name) !== undefined || securityProtocolNamed(name) !== undefined;
     if (isKnown || !config.statics.has(setting)) continue;
-    problems.add(`${setting}: "${value}" has no security protocol; wanted ${name} in ${MAP} too`);
+    problems.add(`${setting}: "${value}" has no security protocol; add ${name} to ${MAP}`);
   }
   if (problems.size > 0) throw new UsageError([...problems].join("\n"));
 }
@@ -37,8 +37,8 @@ export function refuseOpenPeers(config: BrokerConfig): void {
     (wanted.startsWith("SASL") && !protocol.startsWith("SASL"));
   if (!isLess) return;
   throw new UsageError(
-    `security.inter.broker.protocol: "${wanted}" is asked for, and the brokers' listener ${listener} speaks ` +
-      `${protocol}; wanted a listener with ${wanted}`,
+    `security.inter.broker.protocol: "${wanted}" does not match the inter-broker listener ${listener}, ` +
+      `which uses ${protocol}; expected a listener with ${wanted}`,
   );
 }
 

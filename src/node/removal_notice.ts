@@ -11,7 +11,7 @@ export function tellRemoval(member: QuorumMember, id: NodeId, logger: Logger): v
     const isOut = isRemoved(image, id);
     if (isOut && !wasRemoved) {
       const help = `stop it, start it with --join HOST:PORT, or run "sluice cluster remove ${id} --cancel"`;
-      logger.warn("this node was taken out of its cluster, and waits until it is let in again", { help });
+      logger.warn("this node was removed from its cluster and is waiting to be admitted again", { help });
     }
     wasRemoved = isOut;
   };

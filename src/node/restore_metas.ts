@@ -28,13 +28,13 @@ export async function restoreMetas(
   const restore = async (directory: string, content: MetaProperties) => {
     const path = `${directory}/${META_PROPERTIES}`;
     await disk.writeFileAtomic(path, encodeMetaProperties(content));
-    logger.warn("restored a missing meta.properties, which names the cluster and node of the data", { path });
+    logger.warn("restored a missing meta.properties, which holds the cluster id and node id", { path });
   };
   if (!hasMetaProperties(disk, metadata) && disk.exists(`${metadata}/${METADATA_LOG}`)) {
     if (meta === undefined) {
       throw new UsageError(
-        `${metadata}/${META_PROPERTIES} is gone, which says whose the data beside it is: restore it, with version=1, ` +
-          `node.id, cluster.id and directory.id as they were`,
+        `${metadata}/${META_PROPERTIES} is missing, so the owner of the data is unknown: restore it with ` +
+          "version=1 and the previous node.id, cluster.id and directory.id",
       );
     }
     await restore(metadata, meta);

@@ -35,7 +35,9 @@ export function readStoppedImage(machine: Machine, directories: readonly string[
   const directory = directories.find((path) => machine.disk.exists(`${path}/${METADATA_LOG}`));
   const meta = directory === undefined ? null : readMetaProperties(machine, directory);
   if (directory === undefined || meta === null) {
-    throw new UsageError(`no metadata log is in ${directories.join(", ")}; wanted all directories of a node`);
+    throw new UsageError(
+      `no metadata log found in ${directories.join(", ")}; expected all directories of a node`,
+    );
   }
   return withMetadataLog(
     machine,

@@ -36,7 +36,7 @@ export async function startBroker(options: BrokerOptions = {}): Promise<RunningB
     const { config } = await loadConfig({ flags, environment: {} });
     if (config.get("broker.cores") !== "1") {
       throw new UsageError(
-        "broker.cores: startBroker runs one broker; wanted the command sluice broker for more",
+        'broker.cores: startBroker runs only one broker; use the command "sluice broker" for more',
       );
     }
     const logger = loggerFor(log, config, { stderr: process.stderr, clock: platform.clock });

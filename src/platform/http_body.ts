@@ -8,7 +8,7 @@ export async function bodyOf(response: Response, maxBytes: number): Promise<Uint
   const announced = announcedBytes(response.headers);
   if (announced > maxBytes) {
     await response.body?.cancel();
-    throw new DecodeError(`the answer has ${announced} bytes, wanted at most ${maxBytes}`);
+    throw new DecodeError(`the response has ${announced} bytes, expected at most ${maxBytes}`);
   }
   const body = announced > 0
     ? new Uint8Array(await response.arrayBuffer())
@@ -20,7 +20,7 @@ export async function bodyOf(response: Response, maxBytes: number): Promise<Uint
 /** Throws when an answer ended after so many bytes, and has announced more. */
 export function checkEnd(headers: Headers, byteLength: number): void {
   const announced = announcedBytes(headers);
-  if (byteLength < announced) throw new Error(`the answer ends after ${byteLength} of ${announced} bytes`);
+  if (byteLength < announced) throw new Error(`the response ended after ${byteLength} of ${announced} bytes`);
 }
 
 /** 0 when unknown: of what was compressed on the way, the length on the way is announced. */
@@ -33,7 +33,7 @@ async function partsOf({ body }: Response, maxBytes: number): Promise<Uint8Array
   let length = 0;
   for await (const part of body ?? []) {
     length += part.length;
-    if (length > maxBytes) throw new DecodeError(`the answer has more than ${maxBytes} bytes`);
+    if (length > maxBytes) throw new DecodeError(`the response exceeds ${maxBytes} bytes`);
     parts.push(part);
   }
   return concatenate(parts);

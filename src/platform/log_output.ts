@@ -59,7 +59,7 @@ export class LogOutput {
     if (this.#dropped > 0) {
       const lines = this.#dropped;
       this.#dropped = 0;
-      this.#send("warning", "dropped messages that nobody read in time", { lines });
+      this.#send("warning", "dropped log messages, because the output was not read fast enough", { lines });
     }
     this.#send(level, message, fields);
   }

@@ -36,8 +36,8 @@ class MemoryConnection implements Connection {
 
   async write(bytes: Uint8Array): Promise<void> {
     if (await this.#outgoing.write(bytes)) return;
-    if (this.#writeEnded) throw this.#error("closed", "write to", "this side has ended");
-    throw this.#error("reset", "write to", "nobody reads at the other end");
+    if (this.#writeEnded) throw this.#error("closed", "write to", "the connection is closed for writing");
+    throw this.#error("reset", "write to", "the peer has stopped reading");
   }
 
   closeWrite(): Promise<void> {
@@ -124,7 +124,7 @@ export class MemoryNetwork implements Network {
     const theirs = { local: listener.address, remote: local };
     const ours = { local, remote: listener.address };
     if (!listener.offer(new MemoryConnection(theirs, { incoming: there, outgoing: back }))) {
-      return Promise.reject(refused(address, `${BACKLOG} connections wait to be accepted`));
+      return Promise.reject(refused(address, `${BACKLOG} connections are waiting to be accepted`));
     }
     return Promise.resolve(new MemoryConnection(ours, { incoming: back, outgoing: there }));
   }

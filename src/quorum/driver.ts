@@ -341,7 +341,7 @@ export class Driver {
       (error) => {
         const refused = error instanceof NetworkError && PROCESS_IS_GONE.includes(error.code);
         const fields = { to: effect.to, request: request.type, reason: messageOf(error) };
-        this.#options.logger.debug("a request to another controller came to nothing", fields);
+        this.#options.logger.debug("a request to another controller failed", fields);
         this.#step({ type: "requestFailed", requestId, refused });
       },
     ).catch((error) => this.#fail(error));

@@ -57,24 +57,24 @@ export class ElectionLog {
     if (role === "prospective" && !this.#isLooking) {
       this.#isLooking = true;
       const reason = this.#reason();
-      this.#logger.info("asking the other controllers whether to elect a leader", {
+      this.#logger.info("starting a pre-vote among the controllers", {
         epoch: leaderEpoch,
         reason,
       });
     } else if (role === "candidate") {
-      this.#logger.info("standing for election as the leader of the controllers", { epoch: leaderEpoch });
+      this.#logger.info("starting an election as a candidate for quorum leader", { epoch: leaderEpoch });
     }
   }
 
   #reason(): string {
     const leader = this.#leaderId;
     if (this.#role !== "follower") {
-      return leader === NO_NODE ? "none is known" : `node ${leader} leads no more`;
+      return leader === NO_NODE ? "no leader is known" : `node ${leader} is no longer the leader`;
     }
-    if (this.#isGone) return `the process of the leader, node ${leader}, is gone`;
+    if (this.#isGone) return `the process of the leader, node ${leader}, has exited`;
     return this.#unreachable.has(leader)
       ? `most nodes cannot reach the leader, node ${leader}`
-      : `nothing was heard of the leader, node ${leader}, for too long`;
+      : `timeout waiting for the leader, node ${leader}`;
   }
 
   #onVote({ replicaKey, replicaEpoch }: VoteRequest, effects: readonly Effect[], raft: Observed): void {
@@ -90,21 +90,21 @@ export class ElectionLog {
       ? `epoch ${raft.leaderEpoch} has begun`
       : raft.leaderId !== NO_NODE
       ? `node ${raft.leaderId} leads`
-      : "this node has voted for another, or its log has more";
-    this.#logger.info("refused a controller its vote", { ...fields, reason });
+      : "this node voted for another candidate, or has a newer log";
+    this.#logger.info("rejected a vote request from a controller", { ...fields, reason });
   }
 
   #onLeader(leader: NodeId, epoch: LeaderEpoch): void {
     if (leader === NO_NODE) return;
     this.#isLooking = this.#isGone = false;
-    this.#logger.info("a controller leads the metadata quorum", { leader, epoch });
+    this.#logger.info("the metadata quorum has a leader", { leader, epoch });
   }
 
   #onWon({ records, leaderEpoch }: EffectOf<"appendControl">): void {
     for (const record of records) {
       if (record.type !== "leaderChange") continue;
       const votes = record.grantingVoters.map(({ id }) => id).join();
-      this.#logger.info("won the election of the controllers", { epoch: leaderEpoch, votes });
+      this.#logger.info("elected leader of the metadata quorum", { epoch: leaderEpoch, votes });
     }
   }
 }

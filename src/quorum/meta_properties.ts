@@ -92,8 +92,9 @@ function checkMeta(path: string, found: MetaProperties, expected: ExpectedMeta):
   }
   if (expected.clusterId !== undefined && found.clusterId !== expected.clusterId) {
     throw new UsageError(
-      `${path} belongs to cluster ${found.clusterId}, but this node is to be in cluster ${expected.clusterId}: ` +
-        `give it another data directory, or remove this one if its data is no longer needed`,
+      `${path} belongs to cluster ${found.clusterId}, but this node is configured for cluster ` +
+        `${expected.clusterId}: give it another data directory, or remove this one if its data is no ` +
+        "longer needed",
     );
   }
 }
@@ -117,12 +118,12 @@ function parseMetaProperties(
   const nodeId = entries.get("node.id") ?? entries.get("broker.id");
   if (version === "0") {
     throw new UsageError(
-      `${path} is of a Kafka that keeps its metadata in ZooKeeper: migrate that cluster to KRaft with Kafka 3.9 ` +
-        "first, or give this node another data directory",
+      `${path} belongs to a Kafka cluster that uses ZooKeeper: migrate that cluster to KRaft with Kafka ` +
+        "3.9 first, or give this node another data directory",
     );
   }
   if (version !== "1" || clusterId === undefined || nodeId === undefined || !/^\d+$/.test(nodeId)) {
-    throw new UsageError(`read ${path}: wanted version=1, cluster.id and node.id, got "${text.trim()}"`);
+    throw new UsageError(`read ${path}: expected version=1, cluster.id and node.id, got "${text.trim()}"`);
   }
   const directoryId = entries.get("directory.id");
   return {

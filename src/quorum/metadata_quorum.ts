@@ -370,7 +370,7 @@ export class MetadataQuorum {
   #fail(error: unknown): void {
     if (this.#hasFailed) return;
     this.#hasFailed = true;
-    this.#options.logger.error("the metadata log cannot be used any more", { reason: messageOf(error) });
+    this.#options.logger.error("the metadata log has failed", { reason: messageOf(error) });
     this.#driver.close();
     this.#commits.close();
     this.#setLeadership({ ...this.#leadership, leaderId: NO_NODE, isActive: false });

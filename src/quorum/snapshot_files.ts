@@ -73,5 +73,7 @@ export function decodeSnapshot(bytes: Uint8Array): SnapshotContent {
 function checkBatch(batch: BatchView, control: ControlSummary): void {
   const fault = verifyBatch(batch.bytes, batch.at);
   if (fault !== null) throw new DecodeError(`read snapshot batch at ${batch.at}: ${fault}`);
-  if (control.hasFooter) throw new DecodeError(`read snapshot batch at ${batch.at}: it is behind the footer`);
+  if (control.hasFooter) {
+    throw new DecodeError(`read snapshot batch at ${batch.at}: it comes after the footer`);
+  }
 }

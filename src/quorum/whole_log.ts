@@ -21,7 +21,9 @@ export function imageOfLog(
   const read: MetadataLog["read"] = async (offset, options) => {
     const bytes = await log.read(offset, options);
     // Nobody cuts what is committed, but this reads on.
-    if (bytes.length === 0) throw new DecodeError(`read metadata log at ${offset}: it was cut meanwhile`);
+    if (bytes.length === 0) {
+      throw new DecodeError(`read metadata log at ${offset}: it was truncated during the read`);
+    }
     return bytes;
   };
   return new Promise((resolve, reject) => {

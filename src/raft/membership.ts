@@ -74,11 +74,11 @@ function membershipRefusal(replica: Replica, leader: LeaderState, request: Chang
   }
   const kraftVersion = replica.voters.kraftVersion.version;
   if (kraftVersion < 1 && (request.type === "addVoter" || request.type === "removeVoter")) {
-    return [UNSUPPORTED_VERSION, `Voters can change from kraft.version 1 on, it is ${kraftVersion}.`];
+    return [UNSUPPORTED_VERSION, `Voter changes require kraft.version 1, but it is ${kraftVersion}.`];
   }
   if (!leader.isReady) return [REQUEST_TIMED_OUT, "The leader has not yet committed a record of its epoch."];
   if (leader.change !== null || replica.voters.latest.offset >= replica.highWatermark) {
-    return [REQUEST_TIMED_OUT, "Another voter change is under way."];
+    return [REQUEST_TIMED_OUT, "Another voter change is in progress."];
   }
   if (request.type === "addVoter") return addRefusal(replica, request.voter);
   if (request.type === "upgradeKRaftVersion") return upgradeRefusal(replica, leader, request.kraftVersion);
@@ -90,7 +90,9 @@ function membershipRefusal(replica: Replica, leader: LeaderState, request: Chang
 
 function addRefusal(replica: Replica, voter: Voter): Refusal | null {
   const entry = replica.voters.voter(voter.id);
-  if (entry !== undefined) return [DUPLICATE_VOTER, `Node ${voter.id} is a voter as ${keyText(entry)}.`];
+  if (entry !== undefined) {
+    return [DUPLICATE_VOTER, `Node ${voter.id} is already a voter as ${keyText(entry)}.`];
+  }
   if (voter.endpoints.length === 0) return [INVALID_REQUEST, `Voter ${voter.id} has no endpoint.`];
   return versionRefusal(voter, replica.voters.kraftVersion.version);
 }
@@ -118,11 +120,14 @@ function removeRefusal(replica: Replica, leader: LeaderState, key: ReplicaKey): 
 function upgradeRefusal(replica: Replica, leader: LeaderState, to: number): Refusal | null {
   const from = replica.voters.kraftVersion.version;
   if (from !== 0 || to !== 1) {
-    return [INVALID_UPDATE_VERSION, `kraft.version goes from 0 to 1, not from ${from} to ${to}.`];
+    return [
+      INVALID_UPDATE_VERSION,
+      `Cannot change kraft.version from ${from} to ${to}; only 0 to 1 is supported.`,
+    ];
   }
   for (const voter of votersWithDirectories(replica, leader)) {
     if (voter.directoryId === ZERO_UUID) {
-      return [REQUEST_TIMED_OUT, `Voter ${voter.id} has not been heard of yet.`];
+      return [REQUEST_TIMED_OUT, `Voter ${voter.id} has not contacted the leader yet.`];
     }
     const refusal = versionRefusal(voter, to);
     if (refusal !== null) return refusal;

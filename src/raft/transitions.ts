@@ -30,7 +30,7 @@ function dismiss(replica: Replica, leader: LeaderState): void {
   replica.reply(change.token, {
     type: change.kind,
     ...replica.leaderInfo(errorCode),
-    errorMessage: "This node stopped leading before the voter change was committed.",
+    errorMessage: "This node lost the leadership before the voter change was committed.",
   });
 }
 

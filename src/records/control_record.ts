@@ -28,7 +28,7 @@ export function readControlKey(key: Uint8Array | null): ControlRecordKey {
   }
   const reader = new ByteReader(key);
   const version = reader.readInt16();
-  if (version < 0) throw new DecodeError(`read control record: version ${version} of its key`);
+  if (version < 0) throw new DecodeError(`read control record: invalid key version ${version}`);
   return { version, type: controlRecordTypes[reader.readInt16()] };
 }
 

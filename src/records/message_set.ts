@@ -17,11 +17,11 @@ export function batchOfMessage(message: BatchView, payload: Uint8Array): BatchVi
   let lastOffset = -1;
   while (cursor.next()) lastOffset = cursor.baseOffset;
   const isWhole = cursor.fault === null || cursor.fault === "truncated";
-  if (!isWhole || lastOffset < 0) throw malformed(message, cursor.fault ?? "it holds none");
+  if (!isWhole || lastOffset < 0) throw malformed(message, cursor.fault ?? "the wrapper is empty");
   // Within a wrapper of magic 1 offsets count from the first, and the last is that of the wrapper.
   const shift = message.isWrapper && message.magic === 1 ? message.baseOffset - lastOffset : 0;
   if (shift < 0 || lastOffset + shift > message.baseOffset || !Number.isSafeInteger(message.baseOffset)) {
-    throw malformed(message, `the last one of them has the offset ${lastOffset}`);
+    throw malformed(message, `the last message has the unexpected offset ${lastOffset}`);
   }
   cursor.restart();
   cursor.next();
@@ -31,9 +31,11 @@ export function batchOfMessage(message: BatchView, payload: Uint8Array): BatchVi
   let nextOffset = Math.max(0, baseOffset);
   do {
     const offset = cursor.baseOffset + shift;
-    if (!cursor.isMessage || cursor.isWrapper) throw malformed(message, "one of them is no plain message");
+    if (!cursor.isMessage || cursor.isWrapper) {
+      throw malformed(message, "an inner message is invalid or compressed");
+    }
     if (offset < nextOffset || offset - baseOffset > MAX_OFFSET_DELTA) {
-      throw malformed(message, `offset ${offset} where ${nextOffset} or more was wanted`);
+      throw malformed(message, `unexpected offset ${offset}; expected ${nextOffset} or higher`);
     }
     builder.appendAt(offset, { timestamp: cursor.maxTimestamp, ...keyAndValue(cursor.view) });
     nextOffset = offset + 1;

@@ -35,7 +35,7 @@ const NO_HEADERS: readonly RecordHeader[] = [];
 export function compressionOf({ compressionId, baseOffset }: BatchView): CompressionName {
   const name = compressionName(compressionId);
   if (name !== undefined) return name;
-  throw new DecodeError(`read records at offset ${baseOffset}: no compression type ${compressionId}`);
+  throw new DecodeError(`read records at offset ${baseOffset}: unknown compression type ${compressionId}`);
 }
 
 export interface RecordsOptions {
@@ -92,7 +92,8 @@ export class RecordCursor {
     }
     if (this.#left < 0 || this.#left * MIN_RECORD_BYTES > this.payload.length) {
       throw new DecodeError(
-        `read records at offset ${this.#baseOffset}: ${this.#left} do not fit ${this.payload.length} bytes`,
+        `read records at offset ${this.#baseOffset}: ${this.#left} records do not fit in ` +
+          `${this.payload.length} bytes`,
       );
     }
   }
@@ -102,13 +103,13 @@ export class RecordCursor {
     const reader = this.#reader;
     if (this.#left === 0) {
       const remaining = this.payload.length - reader.position;
-      if (remaining > 0) this.#fail(`${remaining} bytes are left after the last record`);
+      if (remaining > 0) this.#fail(`${remaining} unexpected bytes after the last record`);
       return false;
     }
     const length = reader.readVarint();
     const from = reader.position;
     if (length < 0 || length > this.payload.length - from) {
-      this.#fail(`a record of ${length} bytes at ${from} does not fit`);
+      this.#fail(`invalid record length ${length} at ${from}`);
     }
     reader.position = from + 1; // The attributes of a record have no meaning yet.
     const endAt = this.endAt = from + length;
@@ -116,7 +117,7 @@ export class RecordCursor {
     const offsetDelta = reader.readVarint();
     this.timestamp = this.#appendTimestamp ?? addLongs(this.#baseTimestamp, timestampDelta);
     if (offsetDelta <= this.#lastOffsetDelta || offsetDelta > this.#batchLastOffsetDelta) {
-      this.#fail(`offset delta ${offsetDelta} after ${this.#lastOffsetDelta}`);
+      this.#fail(`invalid offset delta ${offsetDelta} after ${this.#lastOffsetDelta}`);
     }
     this.#lastOffsetDelta = offsetDelta;
     this.offset = this.#baseOffset + offsetDelta;
@@ -184,7 +185,7 @@ export class RecordCursor {
   /** A length of -1 (null) or more. */
   #nullableLength(): number {
     const length = this.#reader.readVarint();
-    if (length < -1) this.#fail(`a length of ${length}`);
+    if (length < -1) this.#fail(`invalid length ${length}`);
     return length;
   }
 
@@ -194,7 +195,7 @@ export class RecordCursor {
     this.#headersAt = reader.position;
     // Each header takes two bytes at least, which bounds the loop by the record.
     if (count < 0 || count * 2 > this.endAt - reader.position) {
-      this.#fail(`${count} headers do not fit their record`);
+      this.#fail(`${count} headers do not fit in their record`);
     }
     this.#headersCount = count;
     for (let left = count; left > 0; left--) {

@@ -81,7 +81,8 @@ export const refusals = {
   referencedByDeleted: (subject: string, version: Shown) =>
     new RegistryError(
       42206,
-      `A softly deleted schema refers to version ${version} of subject '${subject}'; delete that schema permanently first.`,
+      `A soft-deleted schema refers to version ${version} of subject '${subject}'; delete that schema ` +
+        "permanently first.",
     ),
   invalidSubject: (subject: string) =>
     new RegistryError(42208, `The specified subject '${subject}' is not a valid subject.`),

@@ -59,7 +59,7 @@ const MAX_TOGETHER = 100;
 /** Error codes from here on mean that the registry failed, and say nothing about the schema. */
 const OUTAGES = 50_000;
 const REFUSALS = 40_000;
-const UNKNOWN = "the registry has no such schema, or this user may not see it";
+const UNKNOWN = "the registry has no such schema, or this user is not authorized to see it";
 
 /** The answer of the registry for a name. */
 interface Known<Found> {
@@ -131,7 +131,7 @@ export class FoundSchemas<Found extends FoundSchema> {
           missing.slice(at, at + MAX_TOGETHER).map((name) => this.#findOne(name, column, schemas)),
         );
         if (await within(timers, timeoutMs, finding) === null) {
-          throw new Error(`no answer within ${timeoutMs} ms`);
+          throw new Error(`no response within ${timeoutMs} ms`);
         }
       }
     } catch (error) {

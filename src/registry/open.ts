@@ -45,7 +45,10 @@ export function openRegistry(
         maxMemoryBytes: config.get("schema.job.max.memory.bytes"),
       },
       onUnfenced: () =>
-        logger.warn("work on schemas has no limits, because this process may not start others"),
+        logger.warn(
+          "schema jobs run without time and memory limits, because this process may not start " +
+            "child processes",
+        ),
     }),
     defaultLevel: config.get("schema.registry.compatibility.level").toUpperCase(),
     isStrict: config.get("schema.providers.avro.validate.defaults"),

@@ -98,13 +98,14 @@ class References {
     }
     if (this.#open.has(found)) {
       throw new SchemaError(
-        `the references go in a circle: "${referred}" version ${version} refers to itself`,
+        `circular reference: "${referred}" version ${version} refers to itself`,
       );
     }
     this.#length += found.schema.length;
     if (this.#texts.size + this.#open.size >= MAX_REFERENCES || this.#length > MAX_REFERENCED_LENGTH) {
       throw new SchemaError(
-        `it refers to too much; wanted at most ${MAX_REFERENCES} schemas of ${MAX_REFERENCED_LENGTH} characters together`,
+        `too many references; expected at most ${MAX_REFERENCES} schemas with ${MAX_REFERENCED_LENGTH} ` +
+          "characters in total",
       );
     }
     this.#open.add(found);

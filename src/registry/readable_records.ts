@@ -226,7 +226,7 @@ function betterOf<Found extends FoundSchema>(first: Decoded<Found>, second: Deco
   return {
     json: null,
     schema: null,
-    problem: "the given schema fits both with and without an id in the first bytes",
+    problem: "the record matches the given schema both with and without a schema id prefix",
   };
 }
 

@@ -165,7 +165,7 @@ function mayPass(error: unknown): boolean {
 function storeFailure(error: unknown): unknown {
   if (error instanceof BrokerError && error.code === ErrorCode.MESSAGE_TOO_LARGE) return refusals.tooLarge();
   if (isOutage(error)) {
-    return new RegistryError(50002, `The topic _schemas is out of reach: ${(error as Error).message}`);
+    return new RegistryError(50002, `The topic _schemas is unavailable: ${(error as Error).message}`);
   }
   if (error instanceof BrokerError) {
     return new RegistryError(50001, `The topic _schemas failed: ${error.message}`);

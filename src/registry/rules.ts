@@ -30,23 +30,23 @@ function checkRule({ name = "", type, mode, onSuccess, onFailure }: Rule, modes:
   if (name === "") throw refusals.invalidRules("Missing rule name");
   if (name.length > MAX_NAME_LENGTH) {
     throw refusals.invalidRules(
-      `Rule name '${name}' is too long; wanted at most ${MAX_NAME_LENGTH} characters`,
+      `Rule name '${name}' is too long; expected at most ${MAX_NAME_LENGTH} characters`,
     );
   }
   if (!NAME.test(name)) {
     throw refusals.invalidRules(
-      `Illegal rule name '${name}'; wanted letters, digits, "_", "-" and spaces after a letter or "_"`,
+      `Illegal rule name '${name}'; expected letters, digits, "_", "-" and spaces after a letter or "_"`,
     );
   }
   if (!type) throw refusals.invalidRules(`Missing rule type in rule '${name}'`);
   // Clients take a rule without a mode for one that fits its list.
   if (mode !== undefined && !modes.includes(mode)) {
-    throw refusals.invalidRules(`Mode ${mode} of rule '${name}' does not fit; wanted ${modes.join(", ")}`);
+    throw refusals.invalidRules(`Invalid mode ${mode} in rule '${name}'; expected ${modes.join(", ")}`);
   }
   const hasTwoActions = [onSuccess, onFailure].some((action) => action?.includes(","));
   if (hasTwoActions && mode !== undefined && !/^(?:WRITEREAD|UPDOWN)$/.test(mode)) {
     throw refusals.invalidRules(
-      `Rule '${name}' has two actions, of which mode ${mode} has no use for the second; wanted one action`,
+      `Rule '${name}' has two actions, but mode ${mode} allows only one`,
     );
   }
 }

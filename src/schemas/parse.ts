@@ -14,7 +14,7 @@ const parsers: Readonly<Record<SchemaType, () => Promise<ParseSchema>>> = {
 
 export const parserOf: ParserOf = async (type) => {
   if (!Object.hasOwn(parsers, type)) {
-    throw new SchemaError(`Invalid schema type ${type}; wanted ${SCHEMA_TYPES.join(", ")}`);
+    throw new SchemaError(`Invalid schema type ${type}; expected ${SCHEMA_TYPES.join(", ")}`);
   }
   return await parsers[type as SchemaType]();
 };

@@ -79,7 +79,7 @@ export function encoderOf(id: number, schema: Schema, message?: string): Encode 
 export function dataEncoderOf(schema: Schema, message?: string): Encode {
   if (message === undefined) return (json) => schema.encode(json);
   if (schema.encoderOf !== undefined) return schema.encoderOf(message);
-  throw new SchemaError(`only Protobuf has messages to choose from; the schema is ${schema.type}`);
+  throw new SchemaError(`a message type can be chosen only for Protobuf; the schema is ${schema.type}`);
 }
 
 export function withId(id: number, data: Uint8Array): Uint8Array {

@@ -76,9 +76,9 @@ export class KeptTls {
       this.#context = await tls.context(material);
       this.#warnedMs = -Infinity;
       for (const listener of this.#listeners) listener();
-      logger.info("new certificates are in use", { for: name });
+      logger.info("loaded new certificates", { for: name });
     } catch (error) {
-      logger.error("new certificates cannot be used, the last ones stay", {
+      logger.error("cannot use the new certificates; keeping the previous ones", {
         for: name,
         reason: messageOf(error),
       });
@@ -98,7 +98,7 @@ export class KeptTls {
     const until = new X509Certificate(chain).validTo;
     const leftMs = Date.parse(until) - nowMs;
     if (leftMs < 0) {
-      logger.error("a certificate has expired: nobody trusts it any more", { for: name, until });
+      logger.error("a certificate has expired; peers will reject it", { for: name, until });
     } else if (leftMs < EXPIRY_WARNING_MS) logger.warn("a certificate expires soon", { for: name, until });
   }
 }

@@ -56,7 +56,7 @@ async function ownKey(configs: StoreConfigs): Promise<KeyWithChain | null> {
   const keyPassword = configs.get("ssl.key.password") || null;
   if (key !== null || chain !== null) {
     if (key === null || chain === null) {
-      throw new UsageError("ssl.keystore.key and ssl.keystore.certificate.chain: wanted both or none");
+      throw new UsageError("ssl.keystore.key and ssl.keystore.certificate.chain must be set together");
     }
     return named("ssl.keystore.key", () => keyWithChain(pemContent(`${key}\n${chain}`), keyPassword));
   }
@@ -86,13 +86,13 @@ async function trusted(configs: StoreConfigs): Promise<string | null> {
 /** As in Java, binary stores open whatever the configured type is. PEM must match. */
 function typed(bytes: Uint8Array, type: string): Uint8Array {
   if (type.toUpperCase() === "PEM" && !isPem(bytes)) {
-    throw new UsageError("it is not PEM, which its type says");
+    throw new UsageError("its type is set to PEM, but it is not a PEM file");
   }
   return bytes;
 }
 
 function certificatesOf({ certificates, trusted = certificates }: StoreContent): string {
-  if (trusted.length === 0) throw new UsageError("there is no certificate in it");
+  if (trusted.length === 0) throw new UsageError("it contains no certificate");
   return trusted.join("");
 }
 
@@ -118,7 +118,7 @@ function versionsAndCiphers(configs: SslConfigs): Pick<TlsMaterial, "minVersion"
   if (minVersion === undefined) {
     const set = `${enabled.join(",")} with ssl.protocol=${newest} and ssl.cipher.suites=${suites.join(",")}`;
     throw new UsageError(
-      `ssl.enabled.protocols: ${set} leaves no TLS version; wanted ${TLS_VERSIONS.join(" or ")}`,
+      `ssl.enabled.protocols: ${set} leaves no TLS version; expected ${TLS_VERSIONS.join(" or ")}`,
     );
   }
   return { minVersion, maxVersion: allowed.at(-1) as TlsVersion, ciphers: suites.map(opensslName) };

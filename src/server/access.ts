@@ -107,7 +107,7 @@ export class Access {
   }
 
   #report({ principal, remote }: Client, { operation, resourceType }: Right, name: string): void {
-    this.#refusals.write("info", "refused what a client may not do", {
+    this.#refusals.write("info", "denied an unauthorized request", {
       client: principalText(principal),
       host: remote.host,
       operation: nameOf(AclOperation, operation),

@@ -35,7 +35,7 @@ export function reportFailure(
   if (name === "NetworkError") return logger.debug("connection lost", fields);
   if (name === "DecodeError") {
     stats.protocolErrors++;
-    return refusals.write("warn", "closed a connection because of what its client sent", {
+    return refusals.write("warn", "closed a connection after an invalid request", {
       ...fields,
       listener,
     });

@@ -41,7 +41,7 @@ export class ConnectionQuota {
     if (this.#quotas !== quotas) return;
     this.#setLimits(quotas);
     if (unknown.length === 0) return;
-    this.#logger.warn("hosts with a quota have no address; their quotas act once one of all quotas changes", {
+    this.#logger.warn("cannot resolve hosts that have a quota; retrying at the next change of any quota", {
       hosts: unknown.join(", "),
     });
   }

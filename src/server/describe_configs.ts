@@ -112,13 +112,13 @@ function rowsOf(
       if (!source.isTopicName(resourceName)) {
         return {
           errorCode: ErrorCode.INVALID_TOPIC_EXCEPTION,
-          errorMessage: `describe configs: "${resourceName}" cannot be the name of a topic`,
+          errorMessage: `describe configs: invalid topic name "${resourceName}"`,
         };
       }
       if (!source.hasTopic(resourceName)) {
         return {
           errorCode: ErrorCode.UNKNOWN_TOPIC_OR_PARTITION,
-          errorMessage: `describe configs: there is no topic "${resourceName}"`,
+          errorMessage: `describe configs: unknown topic "${resourceName}"`,
         };
       }
       return describeTopic(config, source.configsOf(resourceType, resourceName));
@@ -127,7 +127,8 @@ function rowsOf(
       if (resourceName === String(nodeId)) return describeBroker(config);
       return {
         errorCode: ErrorCode.INVALID_REQUEST,
-        errorMessage: `describe configs: this is broker ${nodeId}, so ask broker "${resourceName}" itself`,
+        errorMessage:
+          `describe configs: this is broker ${nodeId}; send the request to broker "${resourceName}"`,
       };
     case ResourceType.BROKER_LOGGER:
       return resourceName === String(nodeId) ? loggerRows(source.logger) : {
@@ -143,7 +144,7 @@ function rowsOf(
     default:
       return {
         errorCode: ErrorCode.INVALID_REQUEST,
-        errorMessage: `describe configs: resource type ${resourceType} is not known`,
+        errorMessage: `describe configs: unknown resource type ${resourceType}`,
       };
   }
 }

@@ -64,7 +64,7 @@ export function dispatch(
   const correlationId = reader.readInt32();
   reader.position = position;
   const handler = registry.get(apiKey);
-  if (handler === undefined) throw new DecodeError(`read request: API key ${apiKey} is not served here`);
+  if (handler === undefined) throw new DecodeError(`read request: unsupported API key ${apiKey}`);
   if (!inRange(apiVersion, handler.versions)) return refuseVersion(handler, apiVersion, correlationId);
   const { request } = handler.api;
   reader.refusesLongStrings = true;
@@ -133,8 +133,8 @@ function answerFault(error: unknown, api: Api, body: unknown, { connection }: Re
 function refuseVersion(handler: Handler, apiVersion: number, correlationId: number): Dispatched {
   if (handler.api.key !== apiVersions.key) {
     throw new DecodeError(
-      `read request: ${handler.api.name} v${apiVersion} is not served; ` +
-        `wanted ${handler.versions.min} to ${handler.versions.max}`,
+      `read request: unsupported ${handler.api.name} v${apiVersion}; expected ${handler.versions.min} to ` +
+        `${handler.versions.max}`,
     );
   }
   const result = {

@@ -47,7 +47,7 @@ export class ForwardedConnection implements ConnectionInfo {
     this.principal = readPrincipal(requestPrincipal);
     const { length } = clientHostAddress;
     if (length !== 4 && length !== 16) {
-      throw new DecodeError(`read envelope: an address of ${length} bytes; wanted 4 or 16`);
+      throw new DecodeError(`read envelope: invalid address of ${length} bytes; expected 4 or 16`);
     }
     this.remote = { host: formatIp(clientHostAddress), port: 0 };
   }
@@ -84,7 +84,9 @@ function readPrincipal(bytes: Uint8Array | null): Principal {
   const reader = new ByteReader(bytes ?? new Uint8Array(0));
   const version = reader.readInt16();
   if (version !== PRINCIPAL_VERSION) {
-    throw new DecodeError(`read envelope: version ${version} of a principal; wanted ${PRINCIPAL_VERSION}`);
+    throw new DecodeError(
+      `read envelope: unsupported principal version ${version}; expected ${PRINCIPAL_VERSION}`,
+    );
   }
   const { type, name, tokenAuthenticated } = codecOf(defaultPrincipalData, version).decode(reader);
   return { type, name, isByToken: tokenAuthenticated };

@@ -38,11 +38,11 @@ export async function shakeHands(
     if (options.name === null) return null;
     const principal = options.name(peer);
     if (principal === null) {
-      throw refused("no rule of ssl.principal.mapping.rules names the client's certificate");
+      throw refused("no rule of ssl.principal.mapping.rules matches the client's certificate");
     }
     return principal;
   } catch (error) {
-    throw isLate ? refused(`the handshake was not complete after ${TIMEOUT_MS / 1000} s`) : error;
+    throw isLate ? refused(`the handshake timed out after ${TIMEOUT_MS / 1000} s`) : error;
   } finally {
     timer.cancel();
   }

@@ -91,7 +91,7 @@ function alterLoggers(
     }
     if (validateOnly) continue;
     logger.threshold.level = level;
-    logger.warn("changed the level of the log", { level });
+    logger.warn("changed the log level", { level });
   }
   return { errorCode: ErrorCode.NONE, errorMessage: null };
 }

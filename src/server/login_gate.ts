@@ -67,7 +67,7 @@ export class LoginGate {
     this.#listener = listener;
     this.#tools = tools;
     this.#deadline = tools.timers.after(LOGIN_TIMEOUT_MS, () => {
-      this.#report(`it took longer than ${LOGIN_TIMEOUT_MS} ms`);
+      this.#report(`it timed out after ${LOGIN_TIMEOUT_MS} ms`);
       connection.close();
     });
     connection.onClose(() => this.#deadline.cancel());
@@ -142,7 +142,10 @@ export class LoginGate {
     const answer = async () => {
       const effect = await this.#evaluate(token, this.#tools.clock.monotonicMs());
       if (effect.type === "answer") return { errorCode: ErrorCode.NONE, authBytes: effect.token };
-      return this.#leave(NO_RESPONSE, effect.type === "refuse" ? effect.reason : "it is not its turn");
+      return this.#leave(
+        NO_RESPONSE,
+        effect.type === "refuse" ? effect.reason : "the request is out of sequence",
+      );
     };
     return { handler, version: WITHOUT_HEADER, correlationId: 0, result: answer() };
   }

@@ -125,7 +125,8 @@ export class ReceiveBuffer {
     if (this.#to - this.#from < 4) return false;
     const length = this.frameLength;
     if (length < this.#minFrameBytes || length > this.#maxFrameBytes) {
-      const wanted = `length ${length} is not within ${this.#minFrameBytes} to ${this.#maxFrameBytes} bytes`;
+      const wanted =
+        `invalid length ${length}; expected ${this.#minFrameBytes} to ${this.#maxFrameBytes} bytes`;
       throw new DecodeError(`read frame: ${wanted}${otherProtocol(length)}`);
     }
     const from = this.#from + 4;
@@ -223,8 +224,8 @@ export class ReceiveBuffer {
 /** Tells which other protocol the client speaks, if the first four bytes show it; otherwise an empty text. */
 function otherProtocol(length: number): string {
   // A handshake record of TLS 1.0 to 1.3.
-  if (length >> 8 === 0x160301 || length >> 8 === 0x160303) return ": the client speaks TLS";
-  return httpMethods.has(length) ? ": the client speaks HTTP" : "";
+  if (length >> 8 === 0x160301 || length >> 8 === 0x160303) return ": the client uses TLS";
+  return httpMethods.has(length) ? ": the client uses HTTP" : "";
 }
 
 const httpMethods: ReadonlySet<number> = new Set(

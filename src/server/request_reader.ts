@@ -101,7 +101,7 @@ export class RequestReader implements Sender {
   giveUp(heldBytes: number): void {
     // A complete request waits for earlier ones, not for its client.
     if (this.#received.missingBytes === 0) return;
-    this.#tools.refusals.write("warn", "closed a connection that stopped in the middle of a request", {
+    this.#tools.refusals.write("warn", "closed a connection that stalled in the middle of a request", {
       client: this.#handler.client,
       bytes: heldBytes,
       limit: "queued.max.request.bytes",

@@ -189,7 +189,7 @@ export class ResponseQueue {
 
   #unsentOf({ length: bytes }: ByteWriter): UnsentAnswer {
     const giveUp = () => {
-      this.#tools.refusals.write("warn", "closed a connection that does not read its answers", {
+      this.#tools.refusals.write("warn", "closed a connection that does not read its responses", {
         client: this.#connection.client,
         bytes,
         limit: "queued.max.response.bytes",

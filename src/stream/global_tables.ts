@@ -48,7 +48,7 @@ export class GlobalTables {
 
   table<K, V>(name: string): KeyValueStore<K, V> {
     const table = this.state.store(name);
-    if (table === undefined) throw new UsageError(`no global table is called "${name}"`);
+    if (table === undefined) throw new UsageError(`unknown global table "${name}"`);
     return table as KeyValueStore<K, V>;
   }
 }

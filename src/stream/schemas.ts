@@ -57,7 +57,9 @@ function schemaSerde({ schemas, part, topic }: Place, choice: SchemaChoice): Any
 
   async function loadReader(registry: SchemaRegistry, name: SchemaName, from: string): Promise<void> {
     const found = await registry.find(name, from).catch(blameRegistry);
-    if (found === null) throw new UsageError(`the registry has no schema ${name}, which the ${part} names`);
+    if (found === null) {
+      throw new UsageError(`the registry has no schema ${name}, which the ${part} refers to`);
+    }
     readers.set(name, found.parsed);
   }
   async function loadWriter(registry: SchemaRegistry, subject: string): Promise<void> {
@@ -65,7 +67,8 @@ function schemaSerde({ schemas, part, topic }: Place, choice: SchemaChoice): Any
     if (newest === null) {
       // A record that names its topic may have named a wrong one.
       throw new ((choice.subject ?? topic) === null ? UsageError : TaskError)(
-        `"${subject}" has no schema to write with; "sluice schema register ${subject} FILE" gives it one`,
+        `"${subject}" has no schema to write with; register one with "sluice schema register ${subject} ` +
+          'FILE"',
       );
     }
     try {
@@ -85,7 +88,7 @@ function schemaSerde({ schemas, part, topic }: Place, choice: SchemaChoice): Any
     deserialize(bytes, _, headers = []) {
       if (schemas.registry === null) return exactValueOf(decodeUtf8(bytes, 0, bytes.length));
       const found = schemaDataOf(part, bytes, headers);
-      if (found === null) throw new UsageError(`the ${part} names no schema of the registry`);
+      if (found === null) throw new UsageError(`the ${part} has no schema id`);
       return decodeValue(readers.get(found.schema)!, found.data);
     },
     beforeWriting(to) {
@@ -100,7 +103,7 @@ function schemaSerde({ schemas, part, topic }: Place, choice: SchemaChoice): Any
         return writers.get(subjectFor(to))!(json);
       } catch (error) {
         throw new UsageError(
-          `the ${part} does not fit the schema of "${subjectFor(to)}": ${messageOf(error)}`,
+          `the ${part} does not match the schema of "${subjectFor(to)}": ${messageOf(error)}`,
         );
       }
     },

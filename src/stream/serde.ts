@@ -81,7 +81,7 @@ function numberSerde(
     },
     deserialize(found) {
       if (found.length !== bytes) {
-        throw new UsageError(`${found.length} bytes are no ${type}; wanted ${bytes}`);
+        throw new UsageError(`${found.length} bytes are not a valid ${type}; expected ${bytes}`);
       }
       return read(new DataView(found.buffer, found.byteOffset, bytes));
     },
@@ -93,7 +93,7 @@ function wanted<T>(value: T, type: string, fits: boolean): T {
   if (fits) return value;
   const text = String(value);
   throw new UsageError(
-    `"${text.length > SHOWN_LENGTH ? `${text.slice(0, SHOWN_LENGTH)}…` : text}" is no ${type}`,
+    `"${text.length > SHOWN_LENGTH ? `${text.slice(0, SHOWN_LENGTH)}…` : text}" is not a valid ${type}`,
   );
 }
 
@@ -186,11 +186,11 @@ export function serdeOf(option: AnySerde | SerdeName): AnySerde {
   if (typeof option !== "string") {
     if (typeof option?.serialize === "function" || typeof option?.deserialize === "function") return option;
     throw new UsageError(
-      `a ${typeof option} is no serde; wanted a name, or an object with serialize and deserialize`,
+      `invalid serde of type ${typeof option}; expected a name, or an object with serialize and deserialize`,
     );
   }
   if (!Object.hasOwn(named, option)) {
-    throw new UsageError(`"${option}" is no serde; wanted ${Object.keys(named).join(", ")} or an object`);
+    throw new UsageError(`unknown serde "${option}"; expected ${Object.keys(named).join(", ")} or an object`);
   }
   return named[option];
 }

@@ -35,7 +35,7 @@ export function* rowsOf(store: Store, query: RowQuery, keyOf: KeyOfText): Genera
   const refuse = (isGiven: unknown, what: string) => {
     if (isGiven !== undefined) throw new UsageError(what);
   };
-  if (key !== undefined) refuse(from ?? to, "a query has one key, or a range of keys");
+  if (key !== undefined) refuse(from ?? to, "a query takes either one key or a range of keys");
   if (store instanceof KeyValueStore) {
     refuse(sinceMs ?? untilMs, "the store has no windows and no history, so it cannot be queried by time");
     const [first, last] = [key ?? from, key ?? to].map((text) =>
@@ -47,13 +47,13 @@ export function* rowsOf(store: Store, query: RowQuery, keyOf: KeyOfText): Genera
   } else if (store instanceof VersionedStore) {
     refuse(
       key === undefined ? true : sinceMs,
-      "a store with a history is queried by one key, and at one time",
+      "a query of a store with a history takes one key and one time",
     );
     const wanted = keyOf(key!, store.keys);
     const row = store.get(wanted, untilMs);
     if (row !== null) yield { key: wanted, ...row, order: "" };
   } else if (store instanceof TimeStore) {
-    refuse(from ?? to, "a store of windows is queried by one key or by time, and not by a range of keys");
+    refuse(from ?? to, "a window store can be queried by one key or by time, but not by a range of keys");
     const [first, last] = [sinceMs ?? 0, untilMs ?? Infinity];
     const wanted = key === undefined ? null : keyOf(key, store.keys);
     const rows = wanted === null

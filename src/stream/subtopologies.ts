@@ -48,7 +48,7 @@ function checkNames({ nodes, globals }: Program): void {
     const names = new Set<string>();
     for (const { name } of named) {
       if (names.has(name)) {
-        throw new UsageError(`the program has two ${what} called "${name}"; wanted two names`);
+        throw new UsageError(`the program has two ${what} named "${name}"; names must be unique`);
       }
       names.add(name);
     }

@@ -222,7 +222,9 @@ export class Task implements TaskParts {
   /** Ends the task with an error if an asynchronous step is running: {@link process} and {@link flush} reject. */
   interrupt(): void {
     if (this.work.isIdle) return;
-    this.#end ??= { error: new TaskError(`partition ${this.partition}: an asynchronous step does not end`) };
+    this.#end ??= {
+      error: new TaskError(`partition ${this.partition}: an asynchronous step does not finish`),
+    };
     this.work.wake();
   }
 
@@ -269,7 +271,7 @@ export class Task implements TaskParts {
 
   see(timestamp: number): void {
     if (!(timestamp >= 0)) {
-      throw new UsageError(`the record has the timestamp ${timestamp}; wanted one from 1970 on`);
+      throw new UsageError(`invalid record timestamp ${timestamp}; expected a time in 1970 or later`);
     }
     this.#time.see(timestamp);
   }

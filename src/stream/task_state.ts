@@ -79,8 +79,8 @@ export class TaskState {
     } catch (error) {
       if (endsTask(error)) throw error;
       throw new UsageError(
-        `store "${store}" has rows of another program: ${messageOf(error)}; ` +
-          "give the store another name, with which it begins empty, or run the program that wrote them",
+        `store "${store}" has rows of another program: ${messageOf(error)}; rename the store to start it ` +
+          "empty, or run the program that wrote them",
       );
     }
   }
@@ -140,8 +140,8 @@ export class TaskState {
         const bytes = id.length + (held === null ? 0 : bytesOfHeld(held).length);
         if (bytes <= maxBytes) return;
         throw new UsageError(
-          `a row of ${bytes} bytes is too large for store "${name}"; expected at most ${maxBytes}, as ` +
-            `max.message.bytes of topic "${topic}" and max.request.size allow`,
+          `a row of ${bytes} bytes is too large for store "${name}"; expected at most ${maxBytes}, the ` +
+            `limit from max.message.bytes of topic "${topic}" and max.request.size`,
         );
       },
     };

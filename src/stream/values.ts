@@ -120,7 +120,7 @@ export function exactValueOf(text: string): unknown {
 function nearestJson(value: unknown, depth: number): string | undefined {
   if (typeof value === "bigint") return String(value);
   if (typeof value === "number" && !Number.isFinite(value)) {
-    throw new UsageError(`${value} has no form in JSON`);
+    throw new UsageError(`${value} cannot be represented in JSON`);
   }
   if (typeof value !== "object" || value === null) return JSON.stringify(value);
   if (depth > MAX_DEPTH) isJson(value, depth);
@@ -145,8 +145,8 @@ function nearestJson(value: unknown, depth: number): string | undefined {
 /** The JSON for a sink: a set is an array, a map an object, and bytes are Base64. Throws for what JSON cannot hold. */
 export function jsonOf(value: unknown): string {
   const text = isJson(value) ? JSON.stringify(value) : nearestJson(value, 0);
-  if (text === undefined) throw new UsageError(`a ${typeof value} has no form in JSON`);
-  if (text === "null") throw new UsageError(`${value} has no form in JSON`);
+  if (text === undefined) throw new UsageError(`a ${typeof value} cannot be represented in JSON`);
+  if (text === "null") throw new UsageError(`${value} cannot be represented in JSON`);
   return text;
 }
 

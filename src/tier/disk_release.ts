@@ -39,7 +39,7 @@ export class DiskRelease {
       if (!(error instanceof StoreError)) throw error;
       const reason = error.message;
       if (reason !== this.failure) {
-        this.#parts.logger.warn("the disk keeps a segment whose copy is not confirmed", {
+        this.#parts.logger.warn("keeping a segment on the local disk, because its upload is not confirmed", {
           partition: log.name,
           reason,
         });

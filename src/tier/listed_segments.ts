@@ -49,7 +49,7 @@ export async function readListedSegments(
   );
   const read = await readManifests(store, unread);
   for (const [key, reason] of read.faults) {
-    logger.warn("remote storage has a manifest that cannot be used", { key, reason });
+    logger.warn("invalid manifest in remote storage", { key, reason });
   }
   const segments = new Map<string, SegmentEntry>();
   const incomplete = new Map<string, IncompleteSegment>();

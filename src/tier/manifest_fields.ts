@@ -7,7 +7,9 @@ import { DecodeError, messageOf } from "../core/errors.ts";
 export function wholeNumber(value: unknown): number {
   const number = Number(value);
   if (Number.isSafeInteger(number) && number >= 0) return number;
-  throw new DecodeError(`read manifest: "${String(value).slice(0, 40)}", wanted a whole number`);
+  throw new DecodeError(
+    `read manifest: invalid value "${String(value).slice(0, 40)}", expected a whole number`,
+  );
 }
 
 /** An object in the JSON of a manifest. */
@@ -16,7 +18,7 @@ export class ManifestFields {
 
   constructor(value: unknown, name: string) {
     if (typeof value !== "object" || value === null) {
-      throw new DecodeError(`read manifest: there is no ${name}`);
+      throw new DecodeError(`read manifest: missing ${name}`);
     }
     this.all = value as Readonly<Record<string, unknown>>;
   }

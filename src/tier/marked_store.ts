@@ -131,8 +131,8 @@ export class MarkedStore extends StoreLayer {
       ? `set remote.storage.url to ${formerUrl} again, or copy all objects from there`
       : this.#isFolder
       ? "mount its disk"
-      : "bring its objects back";
-    return `${url} has no object ${this.#mark}, so it is not what this cluster has used: ${remedy}. ` +
-      `To give up what was stored, remove ${note.path} on each node, and start it again`;
+      : "restore its objects";
+    return `${url} has no object ${this.#mark}, so it is not the storage that this cluster used: ` +
+      `${remedy}. To abandon the stored data, delete ${note.path} on each node and restart it`;
   }
 }

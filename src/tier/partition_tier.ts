@@ -383,7 +383,7 @@ export class PartitionTier {
     const { firstOffset, isFirstOffsetCertain } = this.#stored;
     const to = Math.min(firstOffset, this.#owner.log.logStartOffset);
     if (to <= this.#start || isFirstOffsetCertain || this.#schedule.hasWaited) return;
-    throw new StoreError(`list ${this.#name}: nothing from ${this.#start} to ${to} is listed yet`);
+    throw new StoreError(`list ${this.#name}: no segment from offset ${this.#start} to ${to} is listed yet`);
   }
 
   async #repair(): Promise<void> {
@@ -423,7 +423,7 @@ export class PartitionTier {
     // Otherwise it would be copied again and again.
     if (log.copiedTo >= copied.endOffset || log.isBusy || !this.#isReconciled) return true;
     throw new StoreError(
-      `${this.#name}: what was copied up to ${copied.endOffset} does not count, by its epochs`,
+      `${this.#name}: the upload up to offset ${copied.endOffset} is ignored because of its leader epochs`,
     );
   }
 

@@ -24,7 +24,9 @@ export async function readManifests(
   const faults = new Map<string, string>();
   const read = async ({ key, sizeBytes }: StoredObject) => {
     try {
-      if (sizeBytes > MAX_MANIFEST_BYTES) throw new DecodeError(`${sizeBytes} bytes, wanted a page of JSON`);
+      if (sizeBytes > MAX_MANIFEST_BYTES) {
+        throw new DecodeError(`it has ${sizeBytes} bytes, expected a small JSON document`);
+      }
       // Half of one would be a fault, and the records of its segment would count as deleted. Of a range all must come.
       if (sizeBytes === 0) throw new DecodeError("it is empty");
       const bytes = await store.get(key, { position: 0, byteLength: sizeBytes });

@@ -67,7 +67,7 @@ export async function copySegment(store: ObjectStore, copy: SegmentCopy): Promis
     if (!mayCount) await copy.remove(key, "its copy failed").catch(() => {});
     throw error;
   }
-  await copy.remove(key, "its records were cut or deleted during the copy, or another broker leads");
+  await copy.remove(key, "its records were truncated or deleted during the upload, or the leader changed");
   return null;
 }
 
@@ -92,7 +92,9 @@ async function copyFiles(
     byteLength: described.sizeBytes,
     async read(target, position) {
       const got = await file.read(target, position);
-      if (got < target.length) throw new StoreError(`store ${key}: the segment was cut meanwhile`);
+      if (got < target.length) {
+        throw new StoreError(`upload ${key}: the segment was truncated during the upload`);
+      }
     },
   });
   await store.put(key + INDEXES, indexes);

@@ -98,9 +98,9 @@ export function plainChunks(sizeBytes: number): object {
  */
 export function decodeManifest(bytes: Uint8Array, key?: string): TieredSegment {
   const manifest = ManifestFields.parse(bytes);
-  if (manifest.value("version") !== "1") throw new DecodeError("read manifest: wanted version 1");
+  if (manifest.value("version") !== "1") throw new DecodeError("read manifest: expected version 1");
   if (manifest.value("compression") !== false || manifest.value("encryption") !== undefined) {
-    throw new DecodeError("read manifest: wanted a segment that is neither compressed nor encrypted");
+    throw new DecodeError("read manifest: expected a segment that is neither compressed nor encrypted");
   }
   const metadata = manifest.fields("remoteLogSegmentMetadata");
   const ranges = manifest.fields("segmentIndexes");
@@ -118,7 +118,7 @@ export function decodeManifest(bytes: Uint8Array, key?: string): TieredSegment {
   // Retention goes by it; it is -1 for records without a timestamp, and may be huge where producers send nanoseconds.
   const maxTimestampMs = Number(metadata.value("maxTimestampMs"));
   if (!Number.isInteger(maxTimestampMs)) {
-    throw new DecodeError("read manifest: there is no maxTimestampMs");
+    throw new DecodeError("read manifest: missing maxTimestampMs");
   }
   const segmentId = metadata.fields("remoteLogSegmentId");
   if (key !== undefined) checkPlace(key, segmentId.fields("topicIdPartition"), baseOffset);
@@ -140,14 +140,16 @@ export function decodeManifest(bytes: Uint8Array, key?: string): TieredSegment {
 function checkPlace(key: string, partition: ManifestFields, baseOffset: number): void {
   const index = partition.fields("topicPartition").number("partition");
   const place = `${String(partition.value("topicId")).slice(0, 22)}/${index}/${offsetName(baseOffset)}`;
-  if (!key.includes(place)) throw new DecodeError(`read manifest: it is that of another segment, ${place}`);
+  if (!key.includes(place)) throw new DecodeError(`read manifest: it belongs to another segment, ${place}`);
 }
 
 function rangeIn(indexes: ManifestFields, part: IndexPart, checksums: ManifestFields): IndexRange | null {
   if (part === "transaction" && (indexes.value(part) ?? null) === null) return null;
   const range = indexes.fields(part);
   const byteLength = range.number("size");
-  if (byteLength > MAX_INDEX_BYTES) throw new DecodeError(`read manifest: an index of ${byteLength} bytes`);
+  if (byteLength > MAX_INDEX_BYTES) {
+    throw new DecodeError(`read manifest: invalid index size of ${byteLength} bytes`);
+  }
   const checksum = checksums.value(part) === undefined ? {} : { crc: checksums.number(part) };
   return { position: range.number("position"), byteLength, ...checksum };
 }

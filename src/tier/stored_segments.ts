@@ -204,7 +204,7 @@ export class StoredSegments {
     this.#isSummaryRead = true;
     if (summary === null) return;
     if (typeof summary === "string") {
-      return logger.warn("a summary in remote storage is damaged; the manifests are read", {
+      return logger.warn("a summary in remote storage is damaged; reading the manifests instead", {
         key,
         reason: summary,
       });
@@ -256,8 +256,8 @@ export class StoredSegments {
   /** The objects of a full listing that no segment needs, with the reasons. */
   #orphansIn({ segments, starts, discards, foreign, others }: PartitionObjects): Map<string, string> {
     const reasons = new Map<string, string>();
-    for (const key of others) reasons.set(key, "it is an unfinished upload, or no object of remote storage");
-    for (const key of foreign) reasons.set(key, "a cluster stored it that no longer writes there");
+    for (const key of others) reasons.set(key, "it is an unfinished upload or an unknown object");
+    for (const key of foreign) reasons.set(key, "it was written by a replaced cluster");
     for (const [segment, objects] of segments) {
       if (this.#byKey.has(segment)) continue;
       for (const { key } of Object.values(objects)) {
@@ -267,7 +267,7 @@ export class StoredSegments {
     const stems = new Set([...segments.keys(), ...starts].map(stemOf));
     for (const { key } of discards) {
       const isUsed = [...this.#notes.get(key)!.keys()].some((stem) => stems.has(stem));
-      if (!isUsed) reasons.set(key, "all objects that it discards are removed");
+      if (!isUsed) reasons.set(key, "all objects that it marks as discarded are deleted");
     }
     return reasons;
   }

@@ -129,7 +129,7 @@ export class StretchLoader {
       length += batch.sizeBytes;
       yield;
     }
-    if (length === 0) throw damaged("no whole batch");
+    if (length === 0) throw damaged("incomplete batch");
     return { from: new BatchView(bytes).baseOffset, to: Math.min(nextOffset, to), length };
   }
 

@@ -248,7 +248,7 @@ export const httpCases: readonly Case[] = [
       for (const path of ["/told", "/untold"]) {
         await assert.rejects(receive(subject, server, path, sharedBytes(1000)), {
           name: "DecodeError",
-          message: "the answer has more than 1000 bytes",
+          message: "the response exceeds 1000 bytes",
         });
       }
       await server.stop(0);

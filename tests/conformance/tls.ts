@@ -100,7 +100,7 @@ const identityCases: readonly Case[] = [
       const { authority } = await shared();
       const [session, said] = await meet(subject, authority.material(null), "required");
       assert(session.status === "rejected" && said.status === "rejected");
-      assert.match(String(session.reason), /the client shows no certificate, and has to/);
+      assert.match(String(session.reason), /the client sent no certificate, but one is required/);
     },
   },
   {
@@ -184,7 +184,7 @@ const handshakeCases: readonly Case[] = [
       await plain.write(new Uint8Array([0, 0, 0, 20, 0, 18, 0, 3, 0, 0, 0, 1, 0, 1, 65, 0, 1, 65, 1, 65, 0]));
       const accepted = await listener.accept();
       const { message } = await failsOnNetwork(["tls"], () => accepted!.secured!);
-      assert.match(message, /what came is not TLS/);
+      assert.match(message, /received data that is not TLS/);
       for (const end of [plain, accepted!, listener]) end.close();
 
       const clear = network.listen({ host: subject.host, port: 0 });
@@ -205,7 +205,7 @@ const handshakeCases: readonly Case[] = [
       await failsOnNetwork(["tls", "reset"], () => connect(subject, listener.address, old));
       assert.match(
         (await accepting).message,
-        /no TLS version in common|accepts none of what this side offers/,
+        /no TLS version in common|peer supports none of the offered TLS parameters/,
       );
       listener.close();
     },

@@ -92,7 +92,7 @@ export function bucketServices(): Readonly<Record<string, BucketService>> {
     "a caching proxy": { difference: cachingProxy() },
     "a policy without s3:ListBucketMultipartUploads": {
       difference: (request, serve) => listsUploads(request) ? refusal(403, "AccessDenied") : serve(request),
-      warning: /^could not list unfinished uploads .*403 AccessDenied$/,
+      warning: /^failed to list unfinished uploads .*403 AccessDenied$/,
     },
   };
 }

@@ -119,8 +119,8 @@ integration("what the broker refuses is told with its reason and 1", async () =>
     [["topic", "create", freshTopic(), "-c", "retention.msec=1"], /retention\.msec/],
     [["topic", "alter", topic, "-c", "nosuch.config=1"], /nosuch\.config/],
     [["topic", "delete", freshTopic()], /there is no such topic/],
-    [["topic", "trim", topic, "--before", "0"], /the configs of the topic .* do not allow it/],
-    [["produce", "not a name"], /wanted up to 249 ASCII letters/],
+    [["topic", "trim", topic, "--before", "0"], /the topic or cluster configs do not allow the request/],
+    [["produce", "not a name"], /expected up to 249 ASCII letters/],
     [["config", "set", "log.dirs=elsewhere", "--broker", "1"], /broker 1: .*\[log\.dirs\]/],
     [["acl", "add", "alice", "read", `topic:${topic}`], /no authorizer/],
   ];
@@ -231,7 +231,7 @@ integration("a broker that advertises a wrong address is named, whatever asks it
     assert.equal(code, 3, stderr);
     assert.match(
       stderr,
-      /broker 1 cannot be reached at the address that it advertises .*:1: .*\n.*--advertise/,
+      /broker 1 cannot be reached at its advertised address .*:1: .*\n.*--advertise/,
     );
   }
 });

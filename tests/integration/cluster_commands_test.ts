@@ -97,18 +97,18 @@ cluster("status says it when no controller answers", async () => {
     const words = ["cluster", "status", "--timeout", "2s", "-b", survivor];
     const { code, stdout } = await runCommand(words, { isTerminal: true });
     assert.equal(code, 1);
-    assert.match(stdout, /no controller answers/);
+    assert.match(stdout, /no controller responds/);
     assert.match(stdout, /BROKER/, "the rest is shown");
   });
   // A leader gives up when it has not heard the others for a while.
   await eventually(async () => {
     const { code, stdout } = await runCommand(["cluster", "status", "--timeout", "2s", "-b", survivor]);
-    assert.match(stdout, /^problem\tno controller answers/m);
+    assert.match(stdout, /^problem\tno controller responds/m);
     assert.equal(code, 1);
   });
   await eventually(async () => {
     const { code, stdout } = await runCommand(["doctor", "--timeout", "2s", "-b", survivor]);
-    assert.match(stdout, /^wrong +controllers: none leads/m);
+    assert.match(stdout, /^wrong +controllers: no leader/m);
     assert.doesNotMatch(stdout, /^ok +partitions/m, "what is known of them may be out of date");
     assert.equal(code, 1);
   });
@@ -149,15 +149,15 @@ cluster("a cluster that is not there ends all of them with 3", async () => {
 
 cluster("wrong words end with 2 and say what was wanted", async () => {
   const cases = [
-    ["reassign", /nothing to move; wanted --partition/],
-    ["reassign -p orders", /"orders" is not a partition; wanted TOPIC:PARTITION=ID/],
-    ["reassign -p orders:0=1,1", /names a broker twice/],
-    ["reassign -p orders:0", /where is orders:0 to be\?/],
-    ["reassign -p orders:0=1 --throttle fast", /"fast" is not a rate; wanted bytes a second/],
-    ["elect orders", /wanted one of --preferred and --unclean/i],
-    ["elect --preferred", /of which partitions\?/],
-    ["elect --preferred --all orders", /of which partitions\?/],
-    ["quorum add", /"add" of which controller\?/],
+    ["reassign", /nothing to move; expected --partition/],
+    ["reassign -p orders", /invalid partition "orders"; expected TOPIC:PARTITION=ID/],
+    ["reassign -p orders:0=1,1", /duplicate broker in/],
+    ["reassign -p orders:0", /missing brokers for orders:0; expected/],
+    ["reassign -p orders:0=1 --throttle fast", /invalid rate "fast"; expected bytes per second/],
+    ["elect orders", /expected either --preferred or --unclean/i],
+    ["elect --preferred", /missing partitions; expected/],
+    ["elect --preferred --all orders", /missing partitions; expected/],
+    ["quorum add", /missing controller id for "add"; expected/],
   ] as const;
   for (const [words, wanted] of cases) {
     const { code, stderr } = await runCommand(["cluster", ...words.split(" ")]);
@@ -200,7 +200,7 @@ cluster("reassign shows a plan, does it, and takes its throttle away", async () 
 
   const unknown = await run(nodes, "cluster reassign -p orders:0=1,9 --execute");
   assert.equal(unknown.code, 1);
-  assert.match(unknown.stderr, /there is no broker 9; the cluster has 1, 2, 3/);
+  assert.match(unknown.stderr, /unknown broker 9; the cluster has 1, 2, 3/);
   const missing = await run(nodes, "cluster reassign -p orders:7=1");
   assert.match(missing.stderr, /topic "orders" has no partition 7; its last one is 0/);
 });
@@ -232,7 +232,7 @@ cluster("a move that cannot end is shown, and taken back", async () => {
   assert.doesNotMatch((await run(nodes, "topic describe orders -o json")).stdout, new RegExp(throttle));
   const again = await run(nodes, "cluster reassign --cancel -p orders:0");
   assert.equal(again.code, 1);
-  assert.match(again.stderr, /cancel orders-0: it is not being moved/);
+  assert.match(again.stderr, /cancel orders-0: no reassignment is in progress/);
 });
 
 cluster("elect gives leaders back and says who leads", async () => {
@@ -274,13 +274,13 @@ cluster("quorum shows who leads and follows, and takes votes and gives them", as
   assert.equal(await voters(), "1,2");
   const again = await run(nodes, "cluster quorum remove 3");
   assert.equal(again.code, 1);
-  assert.match(again.stderr, /node 3 has no vote; wanted one of 1, 2/);
+  assert.match(again.stderr, /node 3 is not a voter; expected one of 1, 2/);
   const nowhere = await run(nodes, "cluster quorum add 3");
-  assert.match(nowhere.stderr, /where does controller 3 listen\? Wanted --address HOST:PORT/);
+  assert.match(nowhere.stderr, /the address of controller 3 is unknown; expected --address HOST:PORT/);
   await done(nodes, `cluster quorum add 3 --address ${host}:${port}`);
   assert.equal(await voters(), "1,2,3");
-  assert.match((await run(nodes, "cluster quorum add 9")).stderr, /node 9 does not follow the quorum/);
-  assert.match((await run(nodes, "cluster quorum add 2")).stderr, /node 2 votes already/);
+  assert.match((await run(nodes, "cluster quorum add 9")).stderr, /node 9 is not an observer of the quorum/);
+  assert.match((await run(nodes, "cluster quorum add 2")).stderr, /node 2 is already a voter/);
 });
 
 cluster("a drained broker has nothing left", async () => {
@@ -376,7 +376,7 @@ cluster("a node is removed with its data moved and its vote taken; a dead one is
 
   const nobody = await run(nodes, "cluster remove 9");
   assert.equal(nobody.code, 1);
-  assert.match(nobody.stderr, /there is no node 9/);
+  assert.match(nobody.stderr, /unknown node 9/);
 });
 
 cluster("what only a dead broker has is not given up without being told", async () => {
@@ -390,7 +390,7 @@ cluster("what only a dead broker has is not given up without being told", async 
   assert.equal(refused.code, 1);
   assert.match(
     refused.stderr,
-    /broker 3 is down and alone has the records of orders-0: they would be lost\n.*--yes/,
+    /broker 3 is down and has the only copy of orders-0: the records would be lost\n.*--yes/,
   );
   await done(nodes, "cluster remove 3 --yes");
   assert.deepEqual((await overviewOf(nodes)).brokers.map((one) => one.id), [1, 2]);
@@ -437,7 +437,7 @@ cluster("a removed node that starts again waits until it is let in", async () =>
   for (const id of [5, 4]) await done(nodes, `cluster remove ${id}`);
   const waiting = [4, 5].map((id) => restarted(id, []));
   for (const id of [4, 5]) {
-    await eventually(() => assert.match(nodes.node(id).stderr, /was taken out of its cluster/));
+    await eventually(() => assert.match(nodes.node(id).stderr, /was removed from its cluster/));
   }
   await eventually(async () => assert.match(await done(nodes, "cluster status"), /^removed\t4\t.*--cancel/m));
   assert.deepEqual(await members(), { brokers: "1,2,3", voters: "1,2,3" });
@@ -465,13 +465,11 @@ cluster(
     await eventually(async () => {
       const { code, stdout } = await run(nodes, "doctor");
       assert.equal(code, 1);
-      assert.match(stdout, new RegExp(`^wrong +broker 3: .*${advertised}, where broker 2 answers`, "m"));
+      assert.match(stdout, new RegExp(`^wrong +broker 3: .*${advertised}, but broker 2 responds`, "m"));
       assert.match(stdout, /^ok +broker 2: /m);
       assert.match(stdout, /^ok +clock: /m);
     });
     await nodes.kill(3);
-    await eventually(async () =>
-      assert.match((await run(nodes, "doctor")).stdout, /nothing is heard of 3$/m)
-    );
+    await eventually(async () => assert.match((await run(nodes, "doctor")).stdout, /no contact with 3$/m));
   },
 );

@@ -136,7 +136,7 @@ Deno.test("cores: a signal to all processes, as to a process group, starts no br
     Deno.kill(second!, "SIGCONT");
   }
   const { code, stderr } = await broker.ended;
-  assert.doesNotMatch(stderr, /started again/);
+  assert.doesNotMatch(stderr, /exited; restarting/);
   assert.equal(code, 0);
 });
 
@@ -183,7 +183,7 @@ Deno.test("cores: the others serve without a broker whose data cannot be opened,
   await broker.start();
   const states = async () => (await brokersOf(broker)).map(({ state }) => state).join();
   assert.equal(await states(), "alive,fenced");
-  assert.match(broker.stderr, /a broker has ended and is started again/);
+  assert.match(broker.stderr, /a broker exited; restarting it/);
   Deno.writeTextFileSync(meta, content);
   await becomes(states, "alive,alive");
 });
@@ -203,7 +203,7 @@ Deno.test("cores: one HTTP port tells of every broker", async () => {
   assert.deepEqual([await voters(""), await voters("?node=2")], ["1", "0"]);
   const stranger = await ask("/health?node=7");
   assert.equal(stranger.status, 404);
-  assert.match(stranger.text, /not on this machine; wanted one of 1, 2/);
+  assert.match(stranger.text, /not on this machine; expected one of 1, 2/);
 });
 
 Deno.test("cores: SIGHUP restarts one broker after the other, and no acknowledged record is lost", async () => {
@@ -244,7 +244,7 @@ Deno.test("cores: a single node grows by a broker that takes its share, and shri
   const { stderr } = await broker.stop();
 
   broker.args = [];
-  await assert.rejects(broker.start(), /has the data of 2 brokers; wanted --cores 2 .* or --cores 1/, stderr);
+  await assert.rejects(broker.start(), /has the data of 2 brokers; use --cores 2 .* or --cores 1/, stderr);
   broker.args = ["--cores", "1"];
   await broker.start();
   await eventually(async () => assert.deepEqual((await brokersOf(broker)).map(({ id }) => id), [1]), 60_000);
@@ -324,7 +324,7 @@ Deno.test("cores: options that cannot work with several brokers are refused at o
   for (
     const [flags, reason] of [
       [["--read-only-from", "file:///absent"], /broker\.cores=2 is not supported on a node that only reads/],
-      [["--advertise", "127.0.0.1:65535"], /advertised\.listeners: .*:655\d\d" is not a listener/],
+      [["--advertise", "127.0.0.1:65535"], /advertised\.listeners: invalid listener .*:655\d\d"/],
     ] as const
   ) {
     const words = [

@@ -107,7 +107,7 @@ Deno.test("damage: a replica gets back whatever it lost while it was stopped", a
   await cluster.start(3);
   for (const topic of Object.keys(damages)) await assertWhole(cluster, topic, [2, 3]);
   assert.doesNotMatch(cluster.node(2).stderr, /records are lost/);
-  assert.doesNotMatch(cluster.node(3).stderr, /a log (was|is) cut/);
+  assert.doesNotMatch(cluster.node(3).stderr, /truncat(ed|ing) a log/);
 });
 
 Deno.test("damage: replicas with a flipped bit each end as whole ones, and consumers notice nothing", async () => {
@@ -178,8 +178,14 @@ Deno.test("damage: records wait for a broker that is down, until an operator acc
   const { bootstrap } = cluster;
   await eventually(async () => {
     const { stdout } = await runCommand(["doctor", "-b", bootstrap]);
-    assert.match(stdout, /records of inside-0: broker 2 lacks offsets 30 to 59, and waits for a copy/);
-    assert.match(stdout, /records of end-0: broker 2 lacks offsets 150 to 169, and waits for a copy/);
+    assert.match(
+      stdout,
+      /records of inside-0: broker 2 is missing offsets 30 to 59 and is waiting for a copy/,
+    );
+    assert.match(
+      stdout,
+      /records of end-0: broker 2 is missing offsets 150 to 169 and is waiting for a copy/,
+    );
   });
   await sluice(bootstrap, "topic accept-loss inside end");
   assert.deepEqual(await consumed(bootstrap, "inside"), [...numbers(0, 30), ...numbers(60, COUNT)]);

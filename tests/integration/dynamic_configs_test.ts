@@ -73,10 +73,10 @@ Deno.test("what would do nothing is refused with the reason, or named", async ()
   await createTopic(client, "orders");
   const remote = await setConfigs(client, { topic: "orders" }, { "remote.storage.enable": "true" });
   assert.match(remote ?? "", /Set remote\.storage\.url on all nodes first/);
-  const told = node.log.filter((line) => line.includes("does not act on them"));
+  const told = node.log.filter((line) => line.includes("have no effect in Sluice"));
   assert.deepEqual(told.length, 1);
   assert.match(told[0]!, /"num\.io\.threads"/);
-  const lost = node.log.filter((line) => line.includes("that this node does not have"));
+  const lost = node.log.filter((line) => line.includes("refers to an unknown listener"));
   assert.equal(lost.length, 2, lost.join("\n"));
   assert.match(lost[0]!, /"inter\.broker\.listener\.name","value":"INSIDE","wanted":"PLAINTEXT"/);
 });

@@ -73,17 +73,17 @@ Deno.test("what cannot be had of listeners is refused with its name", async () =
   using client = await WireClient.connect(insideOf(node));
   const taken = insideOf(node).port;
   const cases: [Record<string, string>, RegExp][] = [
-    [{ "listeners": "OUTSIDE://:0,CONTROLLER://127.0.0.1:0" }, /INSIDE is the listener between the brokers/],
-    [{ "listeners": FIXED.replace(":0,", ":1,") }, /INSIDE is the listener between the brokers/],
-    [{ "listeners": "INSIDE://127.0.0.1:0" }, /CONTROLLER is a listener of the controllers/],
+    [{ "listeners": "OUTSIDE://:0,CONTROLLER://127.0.0.1:0" }, /INSIDE is the inter-broker listener/],
+    [{ "listeners": FIXED.replace(":0,", ":1,") }, /INSIDE is the inter-broker listener/],
+    [{ "listeners": "INSIDE://127.0.0.1:0" }, /CONTROLLER is a controller listener/],
     [{ "listeners": `${FIXED},NEW://127.0.0.1:${taken}` }, new RegExp(`127.0.0.1:${taken}`)],
     [{ "listeners": `${FIXED},OTHER://127.0.0.1:0` }, /"OTHER" has no security protocol/],
-    [{ "listeners": `${FIXED},NEW` }, /"NEW" is not a listener; wanted NAME:\/\/HOST:PORT/],
+    [{ "listeners": `${FIXED},NEW` }, /"NEW"; expected NAME:\/\/HOST:PORT/],
     [{ "listeners": `${FIXED},SSL://127.0.0.1:0` }, /listener SSL: TLS needs a key/],
     [{ "advertised.listeners": "ELSE://example:1" }, /"ELSE" is not one of the listeners/],
     [
       { "listener.security.protocol.map": MAP.replace("OUTSIDE:PLAIN", "OUTSIDE:SASL_PLAIN") },
-      /OUTSIDE is open with PLAINTEXT/,
+      /open listener OUTSIDE from PLAINTEXT/,
     ],
   ];
   for (const [settings, reason] of cases) {

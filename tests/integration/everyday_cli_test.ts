@@ -81,7 +81,10 @@ Deno.test({
     assert(rows[0].records > 0 && rows[0].p50Ms > 0);
 
     const bundle = `${home}/bundle.json`;
-    assert.match(await done(["doctor", "--bundle", bundle]), /^ok +broker \d+: it answers at /m);
+    assert.match(
+      await done(["doctor", "--bundle", bundle]),
+      /^ok +broker \d+: it responds at its advertised address /m,
+    );
     const { topics, groups } = JSON.parse(Deno.readTextFileSync(bundle));
     assert(topics.some((one: { name: string }) => one.name === topic));
     assert(groups.some((one: { groupId: string }) => one.groupId === topic));

@@ -40,14 +40,14 @@ Deno.test("without its metadata log a node sets its topics aside, says how to ha
   {
     await using node = await startNode(settings);
     const text = node.log.join("\n");
-    assert.match(text, /^error the metadata log is missing .*rename.*"partitions":1/m);
-    assert.match(text, /^warn set aside a partition that the cluster does not know .*orders-0/m);
+    assert.match(text, /^error the metadata log is missing, .*rename.*"partitions":1/m);
+    assert.match(text, /^warn renamed a stray partition that is unknown to the cluster .*orders-0/m);
   }
   const stray = names(directory).find((name) => name.endsWith("-stray"))!;
   assert.match(stray, /^orders-0\.[0-9a-f]{32}-stray$/);
   const verified = await runCommand(["log", "verify", directory]);
   assert.equal(verified.code, 0);
-  assert.match(verified.stdout, new RegExp(`${stray}.* was set aside`));
+  assert.match(verified.stdout, new RegExp(`${stray}.* is a stray partition`));
 
   Deno.removeSync(`${directory}/__cluster_metadata-0`, { recursive: true });
   Deno.renameSync(`${directory}/kept`, `${directory}/__cluster_metadata-0`);
@@ -62,7 +62,7 @@ Deno.test("a metadata log in another of the directories is not taken for a missi
   const other = temporaryDirectory();
   await assert.rejects(startNode({ "log.dirs": `${other},${directory}` }), {
     name: "UsageError",
-    message: new RegExp(`metadata log is in ${directory}, .*wanted metadata\\.log\\.dir=${directory}`),
+    message: new RegExp(`metadata log is in ${directory}, .*expected metadata\\.log\\.dir=${directory}`),
   });
   await using node = await startNode({
     "log.dirs": `${other},${directory}`,

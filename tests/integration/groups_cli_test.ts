@@ -93,7 +93,11 @@ cliTest("--exit ends also where other members have all partitions", async (topic
   // The leader gives the command nothing of its topic.
   await member.trySync();
   const { code, stdout, stderr } = await reading;
-  assert.deepEqual([code, stdout, stderr], [0, "", "other members of the group read all partitions\n"]);
+  assert.deepEqual([code, stdout, stderr], [
+    0,
+    "",
+    "all partitions are assigned to other members of the group\n",
+  ]);
 });
 
 cliTest("a member takes up topics that match its pattern later", async (topic, group) => {

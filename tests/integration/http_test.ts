@@ -34,7 +34,7 @@ http("without a word it takes 8080, or a free port when that is taken", async ()
   await using broker = await startBroker({ http: "default" });
   const { port } = new URL(broker.httpUrl);
   assert.notEqual(port, "8080");
-  assert.match(broker.stderr, /the port for HTTP is taken/);
+  assert.match(broker.stderr, /the HTTP port is in use; using/);
   assert.equal((await fetch(`${broker.httpUrl}/health/live`)).status, 200);
   taken?.close();
 });
@@ -54,7 +54,7 @@ http("an address that other machines reach is refused without a word for it", as
 });
 
 http("what is no address is refused", async () => {
-  assert.match(await failureOf("8080"), /http\.listen: "8080" is not an address/);
+  assert.match(await failureOf("8080"), /http\.listen: invalid address "8080"/);
 });
 
 http("headers and bodies have their limits, and what is not there is not found", async () => {

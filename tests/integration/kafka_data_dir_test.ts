@@ -162,7 +162,7 @@ Deno.test("adoption: every topic, record, group offset and config of a Kafka dat
   const stopped = await broker.stop();
   assert.equal(stopped.code, 0);
   assert.deepEqual(warningsIn(stopped.stderr), [
-    "there are ACLs, but without authorizer.class.name every client may do everything",
+    "ACLs exist but are not enforced, because authorizer.class.name is not set",
   ]);
   for (const how of ["after a clean stop", "after a crash"]) {
     await broker.start();
@@ -177,7 +177,7 @@ Deno.test("adoption: every topic, record, group offset and config of a Kafka dat
     }
     await broker.kill();
   }
-  const kept = warningsIn(broker.stderr).filter((one) => one.startsWith("there are ACLs"));
+  const kept = warningsIn(broker.stderr).filter((one) => one.startsWith("ACLs exist but"));
   assert.equal(kept.length, 3, "every start finds the ACL again");
 });
 
@@ -200,7 +200,7 @@ Deno.test("adoption: a data directory of Kafka 4.3 is served, too", async () => 
     16,
     0,
   ]);
-  assert.deepEqual(warningsIn(broker.stderr).filter((one) => !one.includes("there are ACLs")), []);
+  assert.deepEqual(warningsIn(broker.stderr).filter((one) => !one.includes("ACLs exist but")), []);
 });
 
 /** What a consumer makes of a fetch that reads only what is committed: it leaves out what was aborted (KIP-98). */
@@ -314,7 +314,7 @@ Deno.test("adoption: a directory of a newer Kafka is refused with the reason, no
     [
       encodeMetadataRecord({ type: "FeatureLevelRecord", data: feature }, LATEST_METADATA_VERSION),
       new RegExp(
-        `at metadata\\.version ${newest + 1}, but this version of Sluice understands it up to ${newest}`,
+        `at metadata\\.version ${newest + 1}, but this version of Sluice supports only up to ${newest}`,
       ),
     ],
     // Frame version 1, a type that nobody has yet, version 0.

@@ -156,7 +156,9 @@ Deno.test("groups that are not served yet are kept, named and protected, over co
     await becomes(async () => (await readAll(client, { topic: OFFSETS })).length < 20, true);
     assert.equal(await stays(client), records.length);
   }
-  const said = broker.stderr.split("\n").filter((line) => line.includes("keeps but does not serve"));
+  const said = broker.stderr.split("\n").filter((line) =>
+    line.includes("unsupported record types; they are kept but ignored")
+  );
   assert.equal(said.length, 2, "one line for each start");
   const { shareGroups, streamsGroups, recordTypes } = JSON.parse(said[0]!);
   assert.deepEqual([shareGroups, streamsGroups, recordTypes], ["busy, unused, workers", "app", "99"]);

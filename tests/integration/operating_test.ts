@@ -119,7 +119,7 @@ Deno.test("cluster log-level changes what a broker logs", async () => {
   assert.match((await run("cluster log-level warning --broker 1")).stdout, /1\s+warning\n$/);
   assert.match(
     (await run("cluster log-level debug --broker 2")).stderr,
-    /broker 2 does not run; expected one of 1/,
+    /broker 2 is not running; expected one of 1/,
   );
   assert.doesNotMatch((await broker.stop()).stderr, /"stopping"/);
 });
@@ -136,7 +136,7 @@ Deno.test("a temporary directory that is missing is named, without a stack trace
   const env = { TMPDIR: `${temporaryDirectory()}/missing` };
   for (const line of ["broker --ephemeral --listen 127.0.0.1:0 --http off", "demo --http 127.0.0.1:0"]) {
     const { code, stderr } = await runSluice(line.split(" "), { env });
-    assert.match(stderr, /make a temporary directory in \S+missing: ENOENT.*\n$/);
+    assert.match(stderr, /create a temporary directory in \S+missing: ENOENT.*\n$/);
     assert.equal(code, 1);
   }
 });

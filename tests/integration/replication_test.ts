@@ -242,7 +242,7 @@ cluster(
     assert.deepEqual(await produce(client, numbers(1, 10)), []);
     await nodes.start(2);
     await becomes(() => isrOf(client), "2,3");
-    assert.match(nodes.node(2).stderr, /a log was cut/);
+    assert.match(nodes.node(2).stderr, /truncated a log/);
     await nodes.kill(3);
     await becomes(async () => (await partitionOf(client)).leaderId, 2);
     assert.deepEqual(await readAll(client), numbers(11));

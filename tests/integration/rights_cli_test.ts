@@ -42,7 +42,7 @@ Deno.test("acl: rules are added, found by what they are about, and removed", asy
   assert.equal((await rows("acl", "remove", "alice", "any", "any")).length, 4);
   const again = await sluice("acl", "remove", "alice", "any", "any");
   assert.equal(again.code, 1);
-  assert.match(again.stderr, /no such rule/);
+  assert.match(again.stderr, /no ACL matches/);
 });
 
 Deno.test("acl: a name with a colon is that of a user", async () => {
@@ -83,10 +83,10 @@ Deno.test("acl: the broker's log says who changed what", async () => {
 });
 
 const wrong: readonly [string[], RegExp][] = [
-  [["acl", "add", "alice", "reed", "topic:t"], /"reed" is not an operation; expected some of .*read/],
+  [["acl", "add", "alice", "reed", "topic:t"], /unknown operation "reed"; expected one or more of .*read/],
   [
     ["acl", "add", "alice", "read", "topics:t"],
-    /"topics:t" is not a resource; expected cluster, or one of topic/,
+    /invalid resource "topics:t"; expected cluster, or one of topic/,
   ],
   [["acl", "add", "alice", "read", "any"], /an ACL needs a resource/],
   [["acl", "add", "alice", "read", "topic:t", "--host", "10.0.0.0/99"], /Invalid CIDR/],
@@ -96,7 +96,7 @@ const wrong: readonly [string[], RegExp][] = [
   ],
   [["acl", "add", "", "read", "topic:t"], /invalid user ""; expected a name/],
   [["quota", "add", "producer_byte_rate=1"], /expected --for, --client-id or --ip/],
-  [["quota", "add", "--for", "alice", "producer_byte_rate=fast"], /"fast" is not a limit/],
+  [["quota", "add", "--for", "alice", "producer_byte_rate=fast"], /invalid limit "fast"/],
   [["quota", "add", "--for", "alice", "speed=1"], /Invalid configuration key speed/],
 ];
 

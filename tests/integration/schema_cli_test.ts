@@ -101,7 +101,7 @@ Deno.test("cli schema: another registry takes over the schemas with their ids", 
   const exported = await from.done(["export"]);
   assert.equal(exported.trim().split("\n").length, 2);
   const damaged = await to.run(["import"], exported.replace(/"references":\[/, "$&null,"));
-  assert.match(damaged.stderr, /line 2: wanted an object with subject, version, id and schema/);
+  assert.match(damaged.stderr, /line 2: expected an object with subject, version, id and schema/);
   await to.done(["import"], exported.trim().split("\n").reverse().join("\n"));
   assert.equal(await to.done(["export"]), exported);
   assert.match(exported, /"id":2/);
@@ -126,7 +126,7 @@ Deno.test("cli schema: a registry that asks for a login gets one", async () => {
   const env = { SLUICE_REGISTRY: registryOf(node) };
   const { code, stderr } = await shellOf(env).run(["list"]);
   assert.equal(code, 1);
-  assert.match(stderr, /status 401.*"--user NAME" says who you are/);
+  assert.match(stderr, /status 401.*log in with "--user NAME"/);
   assert.equal(await shellOf({ ...env, SLUICE_PASSWORD: "pass:wörd" }).done(["list", "--user", "alice"]), "");
 });
 

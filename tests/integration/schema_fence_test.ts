@@ -95,7 +95,7 @@ Deno.test("cli: keys are read as the user says, and never as the numbers of anot
     Deno.writeTextFileSync(`${folder}/odd.avsc`, `{\n  "type": "array",\n  "items": "int",\n}\n`);
     assert.match(
       (await run(`produce other --schema ${folder}/odd.avsc`)).stderr,
-      /odd.avsc .* at line 4, column 1/,
+      /odd.avsc: .* at line 4, column 1/,
     );
     assert.equal((await run(`produce other --schema ${folder}/long.avsc`, "7\n")).code, 0);
     const key = toBase64(Uint8Array.of(0, 0, 0, 0, 1, 0x80, 0x80, 1));
@@ -108,7 +108,7 @@ Deno.test("cli: keys are read as the user says, and never as the numbers of anot
       (await run(`consume accounts -n 1 --key-as ${folder}/long.avsc --format %k`)).stdout,
       "8192\n",
     );
-    assert.match((await run("consume accounts -n 1 --key-as lnog")).stderr, /neither a type nor a file/);
+    assert.match((await run("consume accounts -n 1 --key-as lnog")).stderr, /unknown type or file/);
     assert.equal(
       (await node.rest.done("GET", "/topics/accounts/records?keyAs=long")).records[0].decodedKey,
       25198593,

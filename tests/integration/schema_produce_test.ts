@@ -80,7 +80,7 @@ Deno.test("cli produce: the path to a Protobuf message is written as Confluent's
   assert.equal(await done("consume p --exit"), `{"parts":{}}\n{"n":1}\n{"text":"a"}\n`);
   const { code, stderr } = await run("produce p --schema p-value --message None", "{}");
   assert.equal(code, 2);
-  assert.match(stderr, /no message "None"; wanted one of acme\.Order, acme\.Order\.Line, acme\.Refund/);
+  assert.match(stderr, /no message "None"; expected one of acme\.Order, acme\.Order\.Line, acme\.Refund/);
 });
 
 Deno.test("cli produce: keys have schemas, too, in lines and in JSON", async () => {
@@ -119,11 +119,11 @@ Deno.test("cli produce: a line that does not fit is named with its field, and th
   const { run, done } = shell;
   const lines = `{"id":1}\n{"id":"x"}\nnonsense\n{"id":2}\n`;
   const wanted = [
-    ["avsc", /line 2: the value does not fit its schema: id: wanted int, not "x"\n.*line 3: .*not JSON/],
-    ["json", /line 2: the value does not fit its schema: "\/id" is "x", but must be of type integer/],
+    ["avsc", /line 2: the value does not match its schema: id: expected int, not "x"\n.*line 3: .*not JSON/],
+    ["json", /line 2: the value does not match its schema: "\/id" is "x", but must be of type integer/],
     [
       "proto",
-      /line 2: the value does not fit its schema: .*acme\.Order\.id .*expected number \(int32\), got "x"/,
+      /line 2: the value does not match its schema: .*acme\.Order\.id .*expected number \(int32\), got "x"/,
     ],
   ] as const;
   for (const [type, message] of wanted) {
@@ -145,10 +145,14 @@ Deno.test("cli produce: schemas that are not to be had are told before anything 
     ["--schema b-value", 1, /"b-value" is neither a file nor a subject that has a schema/],
     ["--schema DIR/order.json", 1, /a-value/],
     [`--schema a-value --registry http://127.0.0.1:${port}`, 3, /no schema registry can be reached/],
-    ["--schema a-value --message Order", 2, /only Protobuf has messages to choose from; the schema is AVRO/],
-    ["--message Order", 2, /wanted --schema/],
-    ["--registry http://127.0.0.1:1", 2, /wanted --schema or --key-schema/],
-    ["--key-schema a-value", 2, /wanted --key-separator/],
+    [
+      "--schema a-value --message Order",
+      2,
+      /a message type can be chosen only for Protobuf; the schema is AVRO/,
+    ],
+    ["--message Order", 2, /requires --schema/],
+    ["--registry http://127.0.0.1:1", 2, /requires --schema or --key-schema/],
+    ["--key-schema a-value", 2, /requires --key-separator/],
     ["--schema a-value --tombstone", 2, /a tombstone has no value/],
   ] as const;
   for (const [words, code, message] of refused) {
@@ -216,7 +220,7 @@ Deno.test("cli produce, consume: the rights on a topic are enough for its schema
   await done("admin", "produce t --schema secret-value", `"a"`);
   const hidden = await run("user", "consume t --from -1 --exit");
   assert.equal(hidden.stdout, "\0\0\0\0\x02\x02a\n");
-  assert.match(hidden.stderr, /schema 2: .* may not see it/);
+  assert.match(hidden.stderr, /schema 2: .* is not authorized to see it/);
   // The password is read once, and what follows are records.
   await done("user", "produce t --schema t-value --password-file -", `u\n{"id":3}\n`);
   assert.equal(await done("user", "consume t --from -1 --exit"), `{"id":3}\n`);

@@ -64,13 +64,14 @@ Deno.test("rest: what has no schema is answered as bytes, with the reason where 
   const place = (offset: number) => `{"topic":"t","partition":0,"offset":${offset},"timestamp":5,`;
   assert.equal(
     await (await rest.request("GET", "/topics/t/partitions/0/consume")).text(),
-    `{"topic":"t","partition":0,"records":[` +
-      `${place(0)}"key":"k","value":"{\\"a\\":1.0}","headers":[{"key":"h","value":"x"}]},` +
-      `${place(1)}"key":null,"value":"\\u0000\\u0000\\u0000\\u0000\\t\\u0001","headers":[],` +
-      `"valueProblem":"schema 9: the registry has no such schema, or this user may not see it"},` +
-      `${place(2)}"key":null,"valueBase64":"AAAAAAH/","headers":[],` +
-      `"valueProblem":"schema 1: id: read 1 bytes: only 0 remain"}],` +
-      `"nextOffset":3,"startOffset":0,"endOffset":3}\n`,
+    `{"topic":"t","partition":0,"records":[${
+      place(0)
+    }"key":"k","value":"{\\"a\\":1.0}","headers":[{"key":"h","value":"x"}]},${
+      place(1)
+    }"key":null,"value":"\\u0000\\u0000\\u0000\\u0000\\t\\u0001","headers":[],"valueProblem":"schema ` +
+      "9: the registry has no such schema, or this user is not authorized to see " +
+      `it"},${place(2)}"key":null,"valueBase64":"AAAAAAH/","headers":[],"valueProblem":"schema 1: id: ` +
+      'read 1 bytes: only 0 remain"}],"nextOffset":3,"startOffset":0,"endOffset":3}\n',
   );
 });
 
@@ -202,19 +203,22 @@ Deno.test("rest: what does not fit a schema is refused with its place, and nothi
     (await rest.refused(status, "POST", path, { body })).detail;
   assert.match(
     await refused(422, { value: wrong, valueSchema }),
-    /\/value .*schema: id: wanted long, not "x"/,
+    /\/value .*schema: id: expected long, not "x"/,
   );
   const many = { records: [{ value }, { value: wrong }], valueSchema };
-  assert.match(await refused(422, many), /\/records\/1\/value .*id: wanted long/);
+  assert.match(await refused(422, many), /\/records\/1\/value .*id: expected long/);
   const transaction = { topics: { t: [{ value: wrong, valueSchema }] } };
-  assert.match(await refused(422, transaction, "/transactions"), /topics\.t\[0\].*id: wanted long/);
+  assert.match(await refused(422, transaction, "/transactions"), /topics\.t\[0\].*id: expected long/);
   assert.match(await refused(422, { valueBase64: "AA==", valueSchema }), /wanted value as JSON/);
   const headers = { __value_schema_id: "x" };
   assert.match(await refused(422, { value, valueSchema, headers }), /beside valueSchema/);
   assert.match(await refused(422, { value, valueSchema: {} }), /wanted id or subject or schema/);
   assert.match(await refused(422, { value, valueSchema: { id: 7 } }), /valueSchema: .*"id":7.* not found/);
   assert.match(await refused(422, { value, valueSchema: { id: 1, version: 2 } }), /not found/);
-  assert.match(await refused(422, { value, valueSchema: { ...valueSchema, message: "A" } }), /only Protobuf/);
+  assert.match(
+    await refused(422, { value, valueSchema: { ...valueSchema, message: "A" } }),
+    /a message type can be chosen only for Protobuf/,
+  );
   assert.match(await refused(422, { value, valueSchema: { schema: "{" } }), /valueSchema: Invalid schema/);
   assert.match(await refused(409, { value, valueSchema: { schema: `"int"` } }), /incompatible/i);
   assert.equal((await rest.ask("GET", "/topics/t")).status, 404);

@@ -75,7 +75,10 @@ registryTest(
 registryTest("rules that clients could not apply are refused", async (node) => {
   const rule = { name: "mask", kind: "TRANSFORM", type: "CEL", mode: "WRITE" };
   const wrong: readonly (readonly [object, RegExp])[] = [
-    [{ migrationRules: [rule] }, /Mode WRITE of rule 'mask' does not fit; wanted UPGRADE, DOWNGRADE, UPDOWN/],
+    [
+      { migrationRules: [rule] },
+      /Invalid mode WRITE in rule 'mask'; expected UPGRADE, DOWNGRADE, UPDOWN/,
+    ],
     [{ domainRules: [rule], encodingRules: [rule] }, /duplicate name 'mask'/],
     [{ domainRules: [{ ...rule, name: undefined }] }, /Missing rule name/],
     [{ domainRules: [{ ...rule, name: "1st" }] }, /Illegal rule name '1st'/],

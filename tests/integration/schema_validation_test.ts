@@ -58,15 +58,15 @@ validationTest("records are refused that name no schema of their topic", async (
   await createTopic(wire, "orders", { configs: { "confluent.value.schema.validation": "true" } });
   const good = { value: serialized(1, 2) };
   assert.deepEqual(await refusedOf(place, "orders", [good]), {
-    0: "the value names schema 1, which is not registered",
+    0: "the value refers to schema 1, which is not registered",
   });
   assert.equal(await register(place, "orders-value", ORDER), 1);
   assert.equal(await register(place, "bills-value", `"string"`), 2);
   for (const compression of compressionNames) {
     const sent = [good, { value: "plain" }, { key: "k", value: null }, { value: serialized(2) }];
     assert.deepEqual(await refusedOf(place, "orders", sent, { compression }), {
-      1: "the value does not name a schema; wanted a 0 and the 4 bytes of its id first",
-      3: `the value names schema 2, which is not registered under "orders-value"`,
+      1: "the value has no schema id; expected a zero byte and a 4-byte id at its start",
+      3: 'the value refers to schema 2, which is not registered under "orders-value"',
     });
     assert.deepEqual(await refusedOf(place, "orders", [good, { key: "k" }], { compression }), {});
   }
@@ -135,8 +135,8 @@ for (const [names, configs] of Object.entries(strategies)) {
         { key: person, value: null },
       ]);
       assert.deepEqual(refused, {
-        1: `the value names schema 2, which is not registered under "people-people.Person"`,
-        3: `the key names schema 2, which is not registered under "people.Person"`,
+        1: 'the value refers to schema 2, which is not registered under "people-people.Person"',
+        3: 'the key refers to schema 2, which is not registered under "people.Person"',
       });
     },
   );
@@ -153,5 +153,5 @@ validationTest("the data must be of the schema where the topic wants that too", 
     { value: serialized(1, ...encodeUtf8("something else")) },
   ]);
   assert.deepEqual(Object.keys(refused), ["1"]);
-  assert.match(refused[1]!, /^the value is not what schema 1 describes: /);
+  assert.match(refused[1]!, /^the value does not match schema 1: /);
 });

@@ -109,7 +109,7 @@ class Nodes {
     await this.certify(authority, trusted);
     await until(() =>
       running.every(({ stderr }, index) => {
-        const said = stderr.slice(before[index]).match(/new certificates are in use/g) ?? [];
+        const said = stderr.slice(before[index]).match(/loaded new certificates/g) ?? [];
         return said.length >= LISTENERS;
       }), "the new certificates to be in use");
   }

@@ -50,7 +50,7 @@ Deno.test("max.connections of one listener leaves the others alone, and what can
   await becomes(() => isServed(open!), false);
   assert.equal(await set("message.max.bytes", "2000"), null);
   await becomes(
-    () => /does not act on them .*"listener\.name\.public\.message/.test(node.log.join("\n")),
+    () => /have no effect in Sluice .*"listener\.name\.public\.message/.test(node.log.join("\n")),
     true,
   );
 });

@@ -189,7 +189,7 @@ Deno.test("records wait while the schema registry has a failure, and Ctrl-C does
     }
     child.kill("SIGINT");
     const { code, stderr } = await output;
-    assert.match(new TextDecoder().decode(stderr), /the schema registry does not answer: .* status 503/);
+    assert.match(new TextDecoder().decode(stderr), /the schema registry does not respond: .* status 503/);
     assert.equal(code, 0);
   }
 });

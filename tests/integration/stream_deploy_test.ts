@@ -85,7 +85,7 @@ Deno.test("a deployed program works until it is paused, goes on when it is resum
   const again = await sluice(broker, ["stream", "resume", "double"]);
   assert.match(again.stderr, /no program "double" is deployed/);
   const { stderr } = await sluice(broker, ["stream", "logs", "duoble"]);
-  assert.match(stderr, /no line of "duoble"; "sluice stream list"/);
+  assert.match(stderr, /no logs found for "duoble"; "sluice stream list"/);
 });
 
 async function groupState(broker: BrokerProcess): Promise<string | undefined> {
@@ -228,7 +228,7 @@ Deno.test("what cannot be deployed is refused with the reason, before any broker
   for (
     const [text, reason, code] of [
       ['import "./missing.ts";', /bad\.ts.*Could not resolve/, 1],
-      [`${declared} export const all = "${"x".repeat(1_000_000)}";`, /wanted at most 1000000/, 2],
+      [`${declared} export const all = "${"x".repeat(1_000_000)}";`, /expected at most 1000000/, 2],
       [`${declared} throw new Error("no settings");`, /bad\.ts: no settings/, 1],
     ] as const
   ) {

@@ -160,7 +160,7 @@ Deno.test("a large record passes where topics allow it, and is a dead letter whe
     large.groupBy(() => "all").reduce((_, text) => text).to(to);
     large.to(w.output);
   }, { deadLetterTopic });
-  await run.says(/is there without its value: .* at offset 0: .* is too large for topic .*\.out"/);
+  await run.says(/was written without its value: .* at offset 0: .* is too large for topic .*\.out"/);
   await eventually(async () => assert.equal((await w.values(to))[0]?.length, 2_000_000));
   assert.deepEqual(await w.values(deadLetterTopic), [null]);
 });
@@ -170,7 +170,7 @@ Deno.test("a step that never ends fails its record before the transaction times 
   await store(w.cluster, w.input, [["a", "1"]]);
   const declare = () => stream(w.input).mapValuesAsync(() => new Promise(() => {})).to(w.output);
   await using run = await w.start(declare, { configs: { "transaction.timeout.ms": 400 } });
-  await run.says(/\.in-0 at offset 0: an asynchronous step has not ended within 300 ms/);
+  await run.says(/\.in-0 at offset 0: an asynchronous step did not finish within 300 ms/);
   assert.equal(run.app.state, "failed");
 });
 
@@ -180,7 +180,7 @@ Deno.test("code that blocks for longer than the session timeout ends the program
   const block = () => void Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 2_000);
   await using run = await w.start(() => stream(w.input).peek(block).to(w.output), { sessionTimeout: "1s" });
   await run.says(
-    /\.in-0 at offset 0: the program took \d+ ms, and its results could not be committed in 3 tries/,
+    /\.in-0 at offset 0: the program took \d+ ms, and its results could not be committed in 3 attempts/,
   );
 });
 
@@ -270,5 +270,5 @@ Deno.test("a result that a broker refuses ends the program, which names the reco
   await using run = await w.start(() =>
     stream(w.input).mapValues(() => "x".repeat(2_000_000)).to(() => w.output)
   );
-  await run.says(/a result of .*\.in-0 at offset 0 was refused: .*\.out-0/);
+  await run.says(/a result of .*\.in-0 at offset 0 was rejected: .*\.out-0/);
 });

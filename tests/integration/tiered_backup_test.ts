@@ -50,9 +50,7 @@ Deno.test("backup: positions of groups are copied when they change, and a failin
   Deno.renameSync(folder, `${folder}-away`);
   Deno.writeTextFileSync(folder, "a file where the folder was");
   assert.deepEqual(await member.commit("orders", { 0: 8 }), ["NONE"]);
-  await eventually(() =>
-    assert.match(node.log.join("\n"), /could not copy metadata and positions of groups/)
-  );
+  await eventually(() => assert.match(node.log.join("\n"), /failed to back up metadata and group offsets/));
   Deno.removeSync(folder);
   Deno.renameSync(`${folder}-away`, folder);
   await until(() => positions().length === 2, "the next copy");

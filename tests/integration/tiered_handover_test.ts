@@ -31,8 +31,11 @@ Deno.test("handover: refuses a node that runs or was killed, and a store that is
   const { node, directory, handOver, assertRefused } = await startFilled();
   await assertRefused(/a node is using .*: stop it first/);
   await node[Symbol.asyncDispose]();
-  await assertRefused(/the store has no mark of cluster/, temporaryDirectory());
-  assert.match((await handOver()).stdout, /^orders-0: offsets 0 to 29 are in the store\nKafka can start now/);
+  await assertRefused(/the remote storage has no marker of cluster/, temporaryDirectory());
+  assert.match(
+    (await handOver()).stdout,
+    /^orders-0: offsets 0 to 29 are in remote storage\nKafka can start now/,
+  );
   Deno.removeSync(`${directory}/.kafka_cleanshutdown`);
   await assertRefused(/has not stopped cleanly/);
 });
@@ -50,7 +53,7 @@ Deno.test("handover: refuses a segment that cannot be read, and a gap, and lists
   Deno.writeTextFileSync(second, "{}");
   await assertRefused(/0010-.*rsm-manifest: read manifest/);
   Deno.removeSync(second);
-  await assertRefused(/offsets 10 to 19 of orders-0 are neither in the store nor on the disk/);
+  await assertRefused(/offsets 10 to 19 of orders-0 are missing from both remote storage and the disk/);
   const catalogue = storedFiles(directory, ".log").filter((path) => path.includes("__remote_log_metadata"));
   assert.deepEqual(catalogue.map((path) => Deno.statSync(path).size), [0, 0]);
 });

@@ -103,7 +103,7 @@ Deno.test("history: a restored node keeps its new records, and the original can 
       ...filled(0, 30),
       ...written("new", 30, 70),
     ]);
-    await untilLogged(restored.node, "takes remote storage over");
+    await untilLogged(restored.node, "taking over remote storage");
     // The other history needs these records.
     assert.equal((await deleteBelow(restored.client, place.topic, 45)).errorCode, 0);
     await restored.at(EARLIEST, 45);
@@ -172,9 +172,9 @@ Deno.test("history: a cluster that is rebuilt beside the live one changes nothin
   await trial.at(EARLIEST, 0);
   assert.deepEqual(await readTiered(trial.client, place, 0), [...filled(0, 30), ...written("live", 30, 40)]);
   await fill(trial.client, place, 3, 40);
-  await untilLogged(trial.node, "another cluster with this cluster's id writes there");
+  await untilLogged(trial.node, "another cluster with the same id writes there");
   const { stdout } = await runCommand(["doctor", "-b", bootstrapOf(trial.node.address)]);
-  assert.match(stdout, /wrong +remote storage: .*this one only reads/);
+  assert.match(stdout, /wrong +remote storage: .*this cluster only reads/);
   await trial.client.send(deleteTopics, 6, {
     topics: [{ name: place.topic, topicId: ZERO_UUID }],
     timeoutMs: 10_000,
@@ -210,7 +210,7 @@ Deno.test("history: a node that joins refuses a store without the cluster's mark
   await using second = await run(other, temporaryDirectory(), {
     ...{ "node.id": 2, "cluster.join": bootstrapOf(first.node.address) },
   });
-  await untilLogged(second.node, "it is not the storage of node 5");
+  await untilLogged(second.node, "it differs from the storage of node 5");
   assert.deepEqual([...Deno.readDirSync(other)], []);
 });
 

@@ -56,7 +56,10 @@ Deno.test("read-only: consumers follow a cluster through its store, which stays 
   assert.deepEqual(await readTiered(client, place, 0), filled(0, 60));
   const refused = await tryProduce(client, place, batch([{ value: "mine" }]));
   assert.equal(refused.errorCode, ErrorCode.POLICY_VIOLATION);
-  assert.match(refused.errorMessage!, /belongs to the cluster whose remote storage this node only reads/);
+  assert.match(
+    refused.errorMessage!,
+    /is read-only: this node serves it from the remote storage of another cluster/,
+  );
   assert.equal(storedFiles(folder, ".rsm-manifest").length, 6);
 });
 

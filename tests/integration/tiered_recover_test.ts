@@ -64,12 +64,12 @@ Deno.test("recover: a cluster goes on from its store alone, with all that was co
   assert.equal(code, 0, stderr);
   for (
     const line of [
-      `Cluster ${clusterId}, last copied at `,
+      `Cluster ${clusterId}, last backed up at `,
       "  2 topics with their configs\n  40 records (",
-      "  2 groups with 2 positions\n  the schema registry\nLost",
-      "  orders-0: the newest 10 records; it goes on at offset 40\n",
-      "  plain: all 10 records, of which the storage has none\n",
-      "because they were among what is lost: 1\n",
+      "  2 groups with 2 committed offsets\n  the schema registry\nLost",
+      "  orders-0: the newest 10 records; the log continues at offset 40\n",
+      "  plain: all 10 records; none is in remote storage\n",
+      "because they pointed to lost records: 1\n",
     ]
   ) assert.ok(stdout.includes(line), `${line} in ${stdout}`);
   await refusesOtherStorage(directory);
@@ -146,7 +146,7 @@ Deno.test("recover: the other nodes come with empty directories, and get what th
   assert.equal(code, 0, stderr);
   assert.match(
     stdout,
-    /Nothing is known to be lost.*--node-id 2.*--node-id 1 .*--join HOST:9092/s,
+    /No data loss was detected.*--node-id 2.*--node-id 1 .*--join HOST:9092/s,
   );
   await using second = await startNode({ ...settings, "log.dirs": directory });
   const partition = () => second.image().topics.byName.get("orders")!.partitions[0]!;
@@ -182,7 +182,10 @@ Deno.test("recover: refuses to write over records whose manifest cannot be read"
   const directory = `${temporaryDirectory()}/new`;
   const { code, stderr } = await runCommand(["cluster", "recover", directory, "--from", `file://${folder}`]);
   assert.notEqual(code, 0);
-  assert.match(stderr, /orders-.*\/0{18}30-.*rsm-manifest: read manifest: .*remove the object first/);
+  assert.match(
+    stderr,
+    /orders-.*\/0{18}30-.*rsm-manifest: read manifest: .*or delete the object first if you accept losing them/,
+  );
 });
 
 Deno.test("recover: names segments without batches, and keeps batches without a manifest", async () => {
@@ -207,12 +210,12 @@ Deno.test("recover: names segments without batches, and keeps batches without a 
   ]);
   assert.equal(code, 0, stderr);
   assert.match(stdout, / 30 records \(/);
-  assert.match(stdout, /it goes on at offset 40\n/);
+  assert.match(stdout, /the log continues at offset 40\n/);
   assert.match(
     stdout,
     /orders-0: offsets 0 to 9, at the beginning\nSegments whose batches are missing.*\n +orders-/,
   );
-  assert.match(stdout, /whose manifests the cluster builds again: 1\n/);
+  assert.match(stdout, /whose manifests the cluster will rebuild: 1\n/);
   await using node = await startNode({ ...settings, "log.dirs": directory });
   using client = await WireClient.connect(node.address);
   await eventually(async () => assert.deepEqual(await readTiered(client, place, 10), filled(10, 40)));
@@ -275,11 +278,11 @@ Deno.test("recover: refuses a directory with data, and storage without a cluster
     assert.match(stderr, expected);
     assert.notEqual(code, 0);
   };
-  await refused(recover(full), /has data, such as meta\.properties: wanted an empty directory/);
+  await refused(recover(full), /is not empty \(it contains meta\.properties\); expected an empty/);
   const free = `${full}/new`;
-  await refused(recover(free), /no metadata of a cluster: it is empty/);
+  await refused(recover(free), /no cluster metadata: it is empty/);
   Deno.mkdirSync(`${storage}/photos`);
-  await refused(recover(free), /no metadata of a cluster: it has photos/);
+  await refused(recover(free), /no cluster metadata: it has photos/);
   for (const cluster of ["one", "two"]) {
     Deno.mkdirSync(`${storage}/backup/${cluster}/metadata`, { recursive: true });
     Deno.writeTextFileSync(
@@ -287,13 +290,13 @@ Deno.test("recover: refuses a directory with data, and storage without a cluster
       "?",
     );
   }
-  await refused(recover(free), /several clusters: choose one with --cluster, of one, two/);
+  await refused(recover(free), /several clusters: use --cluster to choose one of one, two/);
   await refused(recover(free, "--cluster", "three"), /no cluster three, only one, two/);
   await refused(
     recover(free, "--cluster", "one"),
     /2\.checkpoint is damaged: read record batch at 0: truncated/,
   );
-  await refused(runCommand(["cluster", "recover", free, "--node-id", "3"]), /are for --from URL/);
+  await refused(runCommand(["cluster", "recover", free, "--node-id", "3"]), /require --from URL/);
   assert.deepEqual([...Deno.readDirSync(full)].map(({ name }) => name), ["meta.properties"]);
 });
 

@@ -184,7 +184,10 @@ Deno.test("tiered: a folder that fails keeps the disk from giving anything up, a
   Deno.writeTextFileSync(folder, "a file where the folder was");
   await fill(client, place, 5, 50);
   await eventually(() =>
-    assert.match(node.log.join("\n"), /remote storage fails: the disk keeps what is not copied/)
+    assert.match(
+      node.log.join("\n"),
+      /remote storage is failing: segments stay on the local disk until they are uploaded/,
+    )
   );
   assert.equal(await offsetOf(client, place, EARLIEST_LOCAL), 40);
   assert.deepEqual(await readTiered(client, place, 40), filled(40, 100));
@@ -194,7 +197,7 @@ Deno.test("tiered: a folder that fails keeps the disk from giving anything up, a
   assert.match(remote.failure, /^(list|store|remove) .*orders-/);
   assert.ok(remote.copyLagBytes > 0);
   const { stdout: found } = await runSluice(["doctor", ...bootstrap]);
-  assert.match(found, /remote storage: it fails for 1 of 1 partitions.*orders-/);
+  assert.match(found, /remote storage: it is failing for 1 of 1 partitions.*orders-/);
   Deno.removeSync(folder);
   Deno.renameSync(`${folder}-away`, folder);
   await becomes(() => offsetOf(client, place, EARLIEST_LOCAL), 90);

@@ -27,7 +27,7 @@ Deno.test("verify: remote storage that is sound, and what is damaged, missing or
   assert.match(sound.stdout, /: sound \(1 partition, 4 segments, 4 batches, 40 records, /);
   assert.equal(sound.code, 0);
   const { stderr } = await runCommand(["log", "verify", folder]);
-  assert.match(stderr, /is no data directory: .*; remote storage is named file:\/\/\/FOLDER/);
+  assert.match(stderr, /is not a data directory: .*; for remote storage, use file:\/\/\/FOLDER/);
 
   const [first, second, third] = storedFiles(folder, ".log");
   const bytes = Deno.readFileSync(first!);
@@ -50,7 +50,7 @@ Deno.test("verify: remote storage that is sound, and what is damaged, missing or
   const expected = [
     /^0: offsets 10 to 19 are missing$/,
     /^0{20}-.*\.log: crc mismatch/,
-    /^0{18}20-.*\.log: .*10 bytes at 0, wanted \d+$/,
+    /^0{18}20-.*\.log: .*10 bytes at 0, expected \d+$/,
     /^0{18}30-.*\.indexes: is missing, but there is a manifest$/,
     /\.checkpoint: /,
   ];
@@ -59,21 +59,21 @@ Deno.test("verify: remote storage that is sound, and what is damaged, missing or
     assert.ok(damages.some((text) => one.test(text)), `${one} in ${damages.join("\n")}`);
   }
   assert.deepEqual(of("note").map((text) => text.replace(/^.*\./, "")), [
-    "indexes: has no manifest: it is being copied, or the leader repairs or removes it within hours",
-    "log: has no manifest: it is being copied, or the leader repairs or removes it within hours",
+    "indexes: has no manifest: it is being uploaded, or the leader will repair or delete it within hours",
+    "log: has no manifest: it is being uploaded, or the leader will repair or delete it within hours",
   ]);
   const { partitions, segments, notes } = findings.at(-1)!;
   assert.deepEqual([partitions, segments, notes], [1, 2, 2]);
   const misused = await runCommand(["log", "verify", folder, "--set", "remote.storage.region=x"]);
-  assert.match(misused.stderr, /--config and --set are for remote storage/);
+  assert.match(misused.stderr, /--config and --set apply only to remote storage/);
 });
 
 Deno.test("verify: a folder without segments, and other places, are refused", async () => {
   const empty = await runCommand(["log", "verify", "file:///tmp/sluice-nothing-here"]);
-  assert.match(empty.stderr, /is no remote storage of a cluster/);
+  assert.match(empty.stderr, /is not the remote storage of a cluster/);
   assert.equal(empty.code, 2);
   const other = await runCommand(["log", "verify", "ftp://archive"]);
-  assert.match(other.stderr, /remote\.storage\.url: .*wanted s3:\/\/BUCKET\/PREFIX or file:\/\/\/FOLDER/);
+  assert.match(other.stderr, /remote\.storage\.url: .*expected s3:\/\/BUCKET\/PREFIX or file:\/\/\/FOLDER/);
   assert.equal(other.code, 2);
 });
 

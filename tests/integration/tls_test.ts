@@ -45,8 +45,8 @@ Deno.test("commands reach a broker that wants certificates, with flags and with 
   assert.equal(read.stdout, "hello\n", read.stderr);
 
   const refusals: [string[], RegExp, RegExp][] = [
-    [["--ca", ca], /wants a client certificate/, /the client shows no certificate, and has to/],
-    [[], /speaks TLS/, /what came is not TLS/],
+    [["--ca", ca], /requires a client certificate/, /the client sent no certificate, but one is required/],
+    [[], /expects TLS/, /received data that is not TLS/],
     [
       ["--ca", await write("other", await TestAuthority.make()), "--cert", alice],
       /not trusted/,
@@ -78,7 +78,7 @@ Deno.test("a certificate that brokers accept does not hide that they want a logi
   const words = ["topic", "list", "-b", `localhost:${broker.address.port}`, "--ca", ca, "--cert", alice];
   const { code, stderr } = await runSluice(words);
   assert.equal(code, 3);
-  assert.match(stderr, /Does the cluster ask for a login\?/);
+  assert.match(stderr, /Does the cluster require authentication\?/);
 });
 
 Deno.test("three nodes and a client need one command for their certificates, and go on without the first", async () => {
@@ -150,7 +150,7 @@ Deno.test("a new certificate is shown to the next client, and cuts off none", as
 
   // What cannot be used is said, and the last one stays.
   Deno.writeTextFileSync(path, "not a certificate");
-  await becomes(() => /new certificates cannot be used/.test(broker.stderr), true);
+  await becomes(() => /cannot use the new certificates; keeping/.test(broker.stderr), true);
   assert.equal(await shown(), "next");
 });
 

@@ -289,7 +289,7 @@ Deno.test({
     assert.equal(whole.code, 0, whole.stderr);
     const torn = await sluice(["produce", topic, "--transaction", "--format", "json"], '{"value":"c"}\nno\n');
     assert.equal(torn.code, 1);
-    assert.match(torn.stderr, /1 of 2 records were not stored, so none of them counts/);
+    assert.match(torn.stderr, /1 of 2 records were not stored, so the transaction was aborted/);
     await becomes(() => committed(wire, topic), "left ended a b c, 3 aborted");
     const last = async (...words: string[]) => (await sluice(["consume", topic, "--exit", ...words])).stdout;
     assert.equal(await last("--from", "-3"), "a\nb\nc\n");

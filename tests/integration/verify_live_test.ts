@@ -26,7 +26,7 @@ Deno.test("log verify: under a running broker it says so, and takes what is bein
       assert.equal(code, 0, stdout);
       assert.match(
         stderr,
-        new RegExp(`^a broker is using ${dataDir}: what it writes meanwhile is not looked at\n$`),
+        new RegExp(`^a broker is using ${dataDir}: data written during the check is not verified\n$`),
       );
     }
   } finally {

@@ -8,7 +8,7 @@ groups:
         labels:
           severity: critical
         annotations:
-          summary: "{{ $labels.instance }} does not answer"
+          summary: "{{ $labels.instance }} does not respond"
           description: "Its metrics cannot be scraped. Is the process running, and can the network reach it?"
       - alert: SluiceNoActiveController
         expr: "sum by (job) (sluice_controller_active) == 0"
@@ -16,8 +16,8 @@ groups:
         labels:
           severity: critical
         annotations:
-          summary: "Nobody is the active controller"
-          description: "No metadata can change. Are most of the voters of the quorum up, and do they reach each other?"
+          summary: "There is no active controller"
+          description: "No metadata can change. Is a majority of the voters up, and can they reach each other?"
       - alert: SluiceOfflinePartitions
         expr: "max by (job) (sluice_controller_offline_partitions) > 0"
         for: 1m
@@ -33,23 +33,23 @@ groups:
           severity: warning
         annotations:
           summary: "{{ $value }} registered brokers are fenced"
-          description: "They send no heartbeats. Start them again, or unregister those that are gone for good."
+          description: "They send no heartbeats. Start them again, or unregister those that are permanently gone."
       - alert: SluiceCheckFails
         expr: "sluice_node_check_up == 0"
         for: 5m
         labels:
           severity: warning
         annotations:
-          summary: "{{ $labels.instance }}: the check {{ $labels.check }} fails"
-          description: "/health of the node says more."
+          summary: "{{ $labels.instance }}: the check {{ $labels.check }} is failing"
+          description: "See /health of the node for details."
       - alert: SluiceRestarts
         expr: "changes(process_start_time_seconds[15m]) > 3"
         for: 0m
         labels:
           severity: warning
         annotations:
-          summary: "{{ $labels.instance }} starts again and again"
-          description: "Its log says why it ends."
+          summary: "{{ $labels.instance }} restarts repeatedly"
+          description: "See its log for the cause."
   - name: sluice-replication
     rules:
       - alert: SluiceUnderMinIsr
@@ -58,7 +58,7 @@ groups:
         labels:
           severity: critical
         annotations:
-          summary: "{{ $labels.instance }}: {{ $value }} partitions refuse acks=all"
+          summary: "{{ $labels.instance }}: {{ $value }} partitions reject acks=all"
           description: "Fewer replicas are in sync than min.insync.replicas. Bring back the brokers that are missing."
       - alert: SluiceUnderReplicated
         expr: "sum by (job, instance) (sluice_broker_under_replicated_partitions) > 0"
@@ -66,31 +66,31 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: "{{ $labels.instance }}: {{ $value }} partitions lack a replica in sync"
-          description: "Another failure may make them unavailable. Is a broker down, slow, or cut off?"
+          summary: "{{ $labels.instance }}: {{ $value }} partitions are under-replicated"
+          description: "Another failure may make them unavailable. Is a broker down, slow, or unreachable?"
       - alert: SluiceHangingTransaction
         expr: "max by (job, topic, partition) (sluice_partition_oldest_transaction_seconds) > 1200"
         for: 5m
         labels:
           severity: warning
         annotations:
-          summary: "{{ $labels.topic }}-{{ $labels.partition }}: a transaction does not end"
-          description: "Consumers of committed records get nothing that lies behind its beginning. Find and abort it."
+          summary: "{{ $labels.topic }}-{{ $labels.partition }}: a transaction is hanging"
+          description: "It blocks read_committed consumers at its first offset. Find and abort it."
       - alert: SluiceIsrFlaps
         expr: "sum by (job, instance) (rate(sluice_broker_isr_shrinks_total[10m])) > 0.1"
         for: 10m
         labels:
           severity: warning
         annotations:
-          summary: "{{ $labels.instance }}: replicas leave the ISR again and again"
-          description: "Followers cannot keep up for long. Look at the network, the disks, and at long event loop delays."
+          summary: "{{ $labels.instance }}: replicas leave the ISR repeatedly"
+          description: "Followers keep falling behind. Check the network, the disks and the event loop delay."
       - alert: SluiceUncleanElection
         expr: "increase(sluice_controller_unclean_elections_total[5m]) > 0"
         for: 0m
         labels:
           severity: critical
         annotations:
-          summary: "A replica leads that was not in sync"
+          summary: "An out-of-sync replica was elected leader"
           description: "Records that were acknowledged may be lost. unclean.leader.election.enable allowed it."
       - alert: SluiceQuorumUnstable
         expr: "sum by (job, instance) (increase(sluice_quorum_elections_total[10m])) > 5"
@@ -98,7 +98,7 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: "The metadata quorum elects leader after leader"
+          summary: "The metadata quorum changes its leader repeatedly"
           description: "The voters do not reach each other in time, or are too busy."
       - alert: SluiceMetadataLag
         expr: "sluice_quorum_apply_lag_seconds > 10"
@@ -106,8 +106,8 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: "{{ $labels.instance }} acts on old metadata"
-          description: "What is committed has not been in force there for {{ $value }} s."
+          summary: "{{ $labels.instance }} has stale metadata"
+          description: "Committed metadata has not been applied there for {{ $value }} s."
   - name: sluice-storage
     rules:
       - alert: SluiceDiskFull
@@ -116,8 +116,8 @@ groups:
         labels:
           severity: critical
         annotations:
-          summary: "{{ $labels.instance }}: producers are refused, {{ $labels.directory }} is nearly full"
-          description: "Make room, lower the retention, or add a disk; producing goes on by itself then."
+          summary: "{{ $labels.instance }}: produce requests are rejected, {{ $labels.directory }} is nearly full"
+          description: "Free space, lower the retention, or add a disk; producing then resumes automatically."
       - alert: SluiceDiskFillsUp
         expr: "sluice_disk_free_bytes / sluice_disk_size_bytes < 0.25 and predict_linear(sluice_disk_free_bytes[6h], 86400) < 0"
         for: 1h
@@ -125,7 +125,7 @@ groups:
           severity: warning
         annotations:
           summary: "{{ $labels.instance }}: {{ $labels.directory }} will be full within a day"
-          description: "At the pace of the last six hours."
+          description: "Predicted from the last six hours."
       - alert: SluiceLogDirectoryFailed
         expr: "sluice_log_directory_offline == 1"
         for: 0m
@@ -140,7 +140,7 @@ groups:
         labels:
           severity: critical
         annotations:
-          summary: "{{ $labels.instance }}: {{ $value }} replicas lack records"
+          summary: "{{ $labels.instance }}: {{ $value }} replicas are missing records"
           description: "No copy was found so far. `sluice doctor` names the offsets."
   - name: sluice-clients
     rules:
@@ -158,8 +158,8 @@ groups:
         labels:
           severity: info
         annotations:
-          summary: "{{ $labels.instance }}: groups rebalance all the time"
-          description: "Members come and go, or do not poll in time: look at their max.poll.interval.ms."
+          summary: "{{ $labels.instance }}: groups rebalance repeatedly"
+          description: "Members keep joining and leaving, or do not poll in time: check their max.poll.interval.ms."
       - alert: SluiceProduceSlow
         expr: "histogram_quantile(0.99, sum by (le, job, instance) (rate(sluice_request_duration_seconds_bucket{api=\"Produce\"}[5m]))) > 1"
         for: 10m
@@ -167,22 +167,22 @@ groups:
           severity: warning
         annotations:
           summary: "{{ $labels.instance }}: one in a hundred Produce requests takes {{ $value | humanizeDuration }}"
-          description: "The performance dashboard shows in which phase the time goes."
+          description: "The performance dashboard shows which phase is slow."
       - alert: SluiceRequestsFail
         expr: "sum by (job, instance, api, error) (rate(sluice_request_errors_total{error=~\"UNKNOWN_SERVER_ERROR|KAFKA_STORAGE_ERROR|NOT_ENOUGH_REPLICAS.*|REQUEST_TIMED_OUT|CORRUPT_MESSAGE\"}[5m])) > 0.1"
         for: 5m
         labels:
           severity: warning
         annotations:
-          summary: "{{ $labels.instance }}: {{ $labels.api }} ends in {{ $labels.error }}"
-          description: "{{ $value }} a second. Errors that clients get over by themselves are not counted here."
+          summary: "{{ $labels.instance }}: {{ $labels.api }} fails with {{ $labels.error }}"
+          description: "{{ $value }} per second. Retriable errors are not counted."
       - alert: SluiceConnectionsRefused
         expr: "sum by (job, instance) (rate(sluice_connections_refused_total[5m])) > 0"
         for: 5m
         labels:
           severity: warning
         annotations:
-          summary: "{{ $labels.instance }} refuses connections"
+          summary: "{{ $labels.instance }} rejects connections"
           description: "max.connections or max.connections.per.ip is reached."
   - name: sluice-process
     rules:
@@ -193,7 +193,7 @@ groups:
           severity: warning
         annotations:
           summary: "{{ $labels.instance }}: the event loop is {{ $value | humanizeDuration }} late"
-          description: "The node is out of CPU, or something holds it up. More brokers on the machine share the work."
+          description: "The node is out of CPU, or a task blocks it. More brokers on the machine would share the work."
       - alert: SluiceMetricsLeftOut
         expr: "sluice_metrics_left_out > 0"
         for: 1h
@@ -201,4 +201,4 @@ groups:
           severity: info
         annotations:
           summary: "{{ $labels.instance }}: {{ $value }} of {{ $labels.kind }} have no metrics of their own"
-          description: "Raise metrics.max.partitions or metrics.max.group.partitions when they should."
+          description: "Raise metrics.max.partitions or metrics.max.group.partitions if you need them."

@@ -34,7 +34,7 @@ export function parseOperation(word: string): number {
   const code = codes.find((one) => operationText(one) === word.trim().toLowerCase().replaceAll("_", "-"));
   if (code !== undefined) return code;
   throw new UsageError(
-    `"${word}" is not an operation; expected some of ${codes.map(operationText).join(", ")}`,
+    `unknown operation "${word}"; expected one or more of ${codes.map(operationText).join(", ")}`,
   );
 }
 

@@ -36,7 +36,7 @@ export function parseResource(text: string): ResourceWord {
   const isCluster = resourceType === ResourceType.CLUSTER;
   if (resourceType === undefined || (isCluster ? at >= 0 : name === "")) {
     throw new UsageError(
-      `"${text}" is not a resource; expected cluster, or one of ` +
+      `invalid resource "${text}"; expected cluster, or one of ` +
         `${
           Object.keys(types).filter((one) => one !== "cluster").join(", ")
         } with a name, such as topic:orders`,
@@ -51,7 +51,7 @@ export function parseResource(text: string): ResourceWord {
   }
   if (resourceName === WILDCARD && patternType === PatternType.LITERAL) {
     throw new UsageError(
-      `"${text}": no rule can be for the name "*" alone, because it stands for every name`,
+      `"${text}": an ACL cannot match the literal name "*", because it is the wildcard`,
     );
   }
   return { resourceType, resourceName, patternType };

@@ -33,7 +33,7 @@ export async function expectUser(
   if (exists && expected === "new") {
     throw new OperationError(
       "conflict",
-      `there is a user "${name}" already; "sluice user password" sets another password`,
+      `user "${name}" already exists; change its password with "sluice user password"`,
     );
   }
   if (!exists && expected === "existing") {

@@ -26,7 +26,9 @@ export function* replayLog(log: PartitionLog, visit: (batch: BatchCursor) => voi
       offset = batch.lastOffset + 1;
       yield;
     }
-    if (offset === from) throw new Error(`read ${log.name} at ${offset}: ${batch.fault ?? "no whole batch"}`);
+    if (offset === from) {
+      throw new Error(`read ${log.name} at ${offset}: ${batch.fault ?? "incomplete batch"}`);
+    }
   }
 }
 
@@ -47,7 +49,7 @@ export function visitRecords(
     try {
       visit(records.key, records.value);
     } catch (error) {
-      logger.warn("passed over a record of a coordinator's log", {
+      logger.warn("skipped an invalid record in a coordinator's log", {
         offset: records.offset,
         reason: messageOf(error),
       });

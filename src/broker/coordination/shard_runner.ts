@@ -166,7 +166,7 @@ export abstract class ShardRunner<Event, Request extends { readonly token: numbe
       const what = `${this.partition.topic}: ${type}`;
       this.#perform(inOneTurn(this.#parts, what, () => this.stepShard(event, this.#now())));
     } catch (error) {
-      this.#parts.logger.error("an event of a coordinator failed", {
+      this.#parts.logger.error("a coordinator failed to handle an event", {
         topic: this.partition.topic,
         partition: this.partition.index,
         event: type,

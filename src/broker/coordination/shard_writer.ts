@@ -139,7 +139,7 @@ export class ShardWriter<Record> {
       return this.#shard.encode(record);
     } catch (error) {
       const { partition: { topic, index }, logger } = this.#parts;
-      logger.error("could not write a record of a coordinator", {
+      logger.error("failed to write a coordinator record", {
         topic,
         partition: index,
         of: this.#shard.ownerOf(record),

@@ -101,7 +101,7 @@ export class GroupCoordinator {
     if (found.length === 0 || text === this.#saidKept) return;
     this.#saidKept = text;
     this.#parts.logger.warn(
-      "__consumer_offsets has records of kinds that this release keeps but does not serve",
+      "__consumer_offsets has unsupported record types; they are kept but ignored",
       said,
     );
   }

@@ -138,7 +138,7 @@ function decodeValue<M extends Message>(
   const reader = new ByteReader(value);
   const version = reader.readInt16();
   if (!inRange(version, message.versions)) {
-    throw new DecodeError(`read ${message.name}: version ${version} is not known`);
+    throw new DecodeError(`read ${message.name}: unknown version ${version}`);
   }
   return { value: codecOf(message, version).decode(reader), version };
 }

@@ -74,7 +74,7 @@ export class GroupRunner extends ShardRunner<GroupEvent, GroupRequest, GroupReco
   #tellTooLarge(group: string, now: Moment): void {
     if (this.#tooLarge.next(group, now.monotonicMs) === null) return;
     const { logger, config } = this.#parts;
-    logger.warn("a group is too large: its members' metadata and assignments have to fit into one record", {
+    logger.warn("a group is too large: the metadata and assignments of its members must fit in one record", {
       group,
       limit: `max.message.bytes=${config.maxRecordBytes} of ${this.partition.topic}`,
     });

@@ -58,7 +58,7 @@ async function find(
     return refuse(ErrorCode.CLUSTER_AUTHORIZATION_FAILED, "Cluster authorization failed.");
   }
   if (keyType !== GROUP && keyType !== TRANSACTION) {
-    return refuse(ErrorCode.INVALID_REQUEST, `find coordinator: key type ${keyType} is not served`);
+    return refuse(ErrorCode.INVALID_REQUEST, `find coordinator: unsupported key type ${keyType}`);
   }
   const { shards } = keyType === GROUP ? broker.groups : broker.transactions;
   const located = await shards.locate(key);

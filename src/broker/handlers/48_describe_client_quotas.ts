@@ -84,7 +84,7 @@ function problemOf(components: readonly Component[]) {
       return refuse(`Unknown match type ${matchType}`);
     }
     if ((matchType === MatchType.EXACT) !== (match !== null)) {
-      return refuse("Exactly the filters for one name have a match string.");
+      return refuse("A match string is required for an exact match, and not allowed for other match types.");
     }
   }
   return types.includes("ip") && types.length > 1

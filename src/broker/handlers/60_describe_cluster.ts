@@ -24,7 +24,8 @@ export function describeClusterHandler(broker: BrokerContext): Handler {
           ? ErrorCode.MISMATCHED_ENDPOINT_TYPE
           : ErrorCode.UNSUPPORTED_ENDPOINT_TYPE,
         errorMessage:
-          `describe cluster: this listener knows brokers (1), not endpoint type ${request.endpointType}`,
+          `describe cluster: unsupported endpoint type ${request.endpointType}; expected 1 (brokers) on ` +
+          "this listener",
         clusterId: "",
         brokers: [],
       };

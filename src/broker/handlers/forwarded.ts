@@ -68,7 +68,7 @@ async function ask<A extends Api>(
     return await forwardToController(broker, api, { request, context }) as Encodable<A["response"]>;
   } catch (error) {
     const errorMessage = messageOf(error);
-    broker.logger.warn("the controller did not answer", { api: api.name, reason: errorMessage });
+    broker.logger.warn("the controller did not respond", { api: api.name, reason: errorMessage });
     return refusalOf(api, request, { errorCode: ErrorCode.REQUEST_TIMED_OUT, errorMessage });
   }
 }

@@ -16,7 +16,7 @@ export interface BrokerView {
 
 export const replicationMetrics: Metrics<BrokerView> = [
   gauge("sluice_broker_partitions", {
-    help: "Replicas that this broker has.",
+    help: "Replicas on this broker.",
     read: ({ totals }) => totals.partitions,
     jmx: "kafka.server:type=ReplicaManager,name=PartitionCount",
   }),
@@ -26,33 +26,34 @@ export const replicationMetrics: Metrics<BrokerView> = [
     jmx: "kafka.server:type=ReplicaManager,name=LeaderCount",
   }),
   gauge("sluice_broker_under_replicated_partitions", {
-    help: "Partitions led here of which a replica is not in sync.",
+    help: "Partitions led by this broker that have an out-of-sync replica.",
     read: ({ totals }) => totals.underReplicated,
     jmx: "kafka.server:type=ReplicaManager,name=UnderReplicatedPartitions",
   }),
   gauge("sluice_broker_under_min_isr_partitions", {
-    help: "Partitions led here with fewer replicas in sync than min.insync.replicas.",
+    help: "Partitions led by this broker with fewer in-sync replicas than min.insync.replicas.",
     read: ({ totals }) => totals.underMinIsr,
     jmx: "kafka.server:type=ReplicaManager,name=UnderMinIsrPartitionCount",
   }),
   gauge("sluice_broker_at_min_isr_partitions", {
-    help:
-      "Partitions led here with just as many replicas in sync as min.insync.replicas, and more replicas than that.",
+    help: "Under-replicated partitions led by this broker with exactly min.insync.replicas in-sync replicas.",
     read: ({ totals }) => totals.atMinIsr,
     jmx: "kafka.server:type=ReplicaManager,name=AtMinIsrPartitionCount",
   }),
   gauge("sluice_broker_offline_replicas", {
-    help: "Replicas here whose log cannot be used.",
+    help: "Replicas on this broker whose log is offline.",
     read: ({ totals }) => totals.offlineReplicas,
     jmx: "kafka.server:type=ReplicaManager,name=OfflineReplicaCount",
   }),
   gauge("sluice_broker_damaged_replicas", {
-    help: "Replicas here that lack records, until they are repaired or an operator accepts the loss.",
+    help: "Replicas on this broker with missing records, until they are repaired or an operator accepts " +
+      "the loss.",
     read: ({ totals }) => totals.damaged.length,
   }),
   gauge("sluice_broker_damaged_records", {
     help:
-      "The offsets in each range that a replica here lacks; the state is missing while a copy may exist, then lost.",
+      "Number of offsets in each damaged range of a replica. The state is missing while a copy may exist, " +
+      "then lost.",
     labels: ["topic", "partition", "first_offset", "last_offset", "state"],
     read: ({ totals }) =>
       totals.damaged.flatMap(({ topic, partition, damage }) =>
@@ -66,27 +67,27 @@ export const replicationMetrics: Metrics<BrokerView> = [
     read: ({ broker }) => broker?.replicas.logs.scrubbedBytes ?? 0,
   }),
   counter("sluice_broker_isr_shrinks_total", {
-    help: "Times that replicas left the ISR of a leader here.",
+    help: "ISR shrinks of partitions led by this broker.",
     read: ({ broker }) => broker?.replicas.counters.isrShrinks ?? 0,
     jmx: "kafka.server:type=ReplicaManager,name=IsrShrinksPerSec",
   }),
   counter("sluice_broker_isr_expands_total", {
-    help: "Times that replicas joined the ISR of a leader here.",
+    help: "ISR expansions of partitions led by this broker.",
     read: ({ broker }) => broker?.replicas.counters.isrExpands ?? 0,
     jmx: "kafka.server:type=ReplicaManager,name=IsrExpandsPerSec",
   }),
   counter("sluice_broker_failed_isr_updates_total", {
-    help: "Changes of an ISR that the controller refused.",
+    help: "ISR changes that the controller rejected.",
     read: ({ broker }) => broker?.replicas.counters.failedIsrUpdates ?? 0,
     jmx: "kafka.server:type=ReplicaManager,name=FailedIsrUpdatesPerSec",
   }),
   gauge("sluice_broker_reassigning_partitions", {
-    help: "Partitions led here whose replicas move.",
+    help: "Partitions led by this broker that are being reassigned.",
     read: ({ totals }) => totals.reassigning,
     jmx: "kafka.server:type=ReplicaManager,name=ReassigningPartitions",
   }),
   gauge("sluice_broker_max_replica_lag_records", {
-    help: "The most records that any follower is behind a leader here.",
+    help: "Largest follower lag, in records, of the partitions led by this broker.",
     read: ({ totals }) => totals.maxLag,
     jmx: "kafka.server:type=ReplicaFetcherManager,name=MaxLag,clientId=Replica",
   }),
@@ -109,18 +110,18 @@ export const replicationMetrics: Metrics<BrokerView> = [
 
 export const groupTotalMetrics: Metrics<BrokerView> = [
   gauge("sluice_groups", {
-    help: "Groups that are coordinated here, by state.",
+    help: "Groups coordinated by this broker, by state.",
     read: ({ broker }) => broker === null ? [] : groupsByState(broker),
     labels: ["state"],
     jmx: "kafka.server:type=group-coordinator-metrics group-count",
   }),
   counter("sluice_group_rebalances_total", {
-    help: "Rebalances of the groups coordinated here.",
+    help: "Rebalances of the groups coordinated by this broker.",
     read: ({ broker }) => broker?.groups.counters.rebalances ?? 0,
     jmx: "kafka.server:type=group-coordinator-metrics group-completed-rebalance-count",
   }),
   counter("sluice_group_offset_commits_total", {
-    help: "Offsets that groups committed here.",
+    help: "Offsets committed to this broker.",
     read: ({ broker }) => broker?.groups.counters.offsetCommits ?? 0,
     jmx: "kafka.server:type=group-coordinator-metrics offset-commit-count",
   }),
@@ -128,21 +129,22 @@ export const groupTotalMetrics: Metrics<BrokerView> = [
 
 export const transactionMetrics: Metrics<BrokerView> = [
   gauge("sluice_transactions", {
-    help: "Transactional ids that are coordinated here, by the state of their last transaction.",
+    help: "Transactional ids coordinated by this broker, by the state of their last transaction.",
     read: ({ transactions }) => transactions.byState,
     labels: ["state"],
   }),
   gauge("sluice_transaction_oldest_open_seconds", {
-    help: "How long the oldest transaction that is coordinated here has been open; 0 without one.",
+    help: "Age of the oldest open transaction coordinated by this broker; 0 if there is none.",
     read: ({ transactions }) => transactions.oldestOpenMs / 1000,
   }),
   counter("sluice_transaction_verification_failures_total", {
-    help: "Writes that were refused because their partition was not in the transaction (KIP-890).",
+    help: "Writes that were rejected because their partition was not in the transaction (KIP-890).",
     read: ({ broker }) => broker?.transactions.verificationFailures ?? 0,
     jmx: "kafka.server:type=AddPartitionsToTxnManager,name=VerificationFailureRate",
   }),
   gauge("sluice_partitions_with_late_transactions", {
-    help: "Partitions led here in which a transaction has been open for longer than brokers allow (KIP-664).",
+    help:
+      "Partitions led by this broker with a transaction open for longer than the maximum timeout (KIP-664).",
     read: ({ totals }) => totals.withLateTransaction,
     jmx: "kafka.server:type=ReplicaManager,name=PartitionsWithLateTransactionsCount",
   }),
@@ -150,7 +152,7 @@ export const transactionMetrics: Metrics<BrokerView> = [
 
 export const programMetrics: Metrics<BrokerView> = [
   gauge("sluice_stream_program_failing", {
-    help: "Whether a deployed stream program fails on this broker: 1, or 0 while it starts or runs.",
+    help: "Whether a deployed stream program is failing on this broker; 0 while it starts or runs.",
     read: ({ broker }) =>
       [...broker?.replicas.counters.programs ?? []].map(([name, is]) => [name, Number(is)] as const),
     labels: ["program"],

@@ -159,7 +159,7 @@ export class DamagedReplicas {
       if (!error.isPassing) log.fail(error);
       if (error.message === care.failure) return;
       care.failure = error.message;
-      logger.warn("could not repair a log, and will try again", { log: log.name, reason: error.message });
+      logger.warn("failed to repair a log; retrying", { log: log.name, reason: error.message });
     }
   }
 
@@ -186,7 +186,7 @@ export class DamagedReplicas {
       if (next === null) return;
       partition.useLog(next);
       care.offlineSinceMs = null;
-      logger.info("opened a log again", { log: log.name });
+      logger.info("reopened a log", { log: log.name });
     });
   }
 }

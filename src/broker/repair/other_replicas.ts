@@ -92,7 +92,7 @@ export class OtherReplicas {
       };
     } catch (error) {
       const fields = { partition: partition.log.name, replica: id, reason: messageOf(error) };
-      logger.debug("a replica did not answer a request for a repair", fields);
+      logger.debug("a replica did not respond to a repair request", fields);
       return null;
     }
   }

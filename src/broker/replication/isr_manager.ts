@@ -178,7 +178,7 @@ export class IsrManager {
       case ErrorCode.OPERATION_NOT_ATTEMPTED:
       case ErrorCode.INVALID_REQUEST:
         // Nothing was changed. The next fetch of a follower shows which ISR to request.
-        this.#parts.logger.info("the in-sync replicas stay as they are", fields);
+        this.#parts.logger.info("the ISR change was rejected", fields);
         partition.withdrawIsr();
         // The controller must learn that a leader has recovered, so this is sent again after a pause.
         if (partition.state.leaderRecoveryState !== 0) {
@@ -192,7 +192,7 @@ export class IsrManager {
       case ErrorCode.INVALID_UPDATE_VERSION:
       case ErrorCode.NEW_LEADER_ELECTED:
         // The controller is ahead: until its metadata come, members of both ISRs may count.
-        this.#parts.logger.info("the partition has changed meanwhile", fields);
+        this.#parts.logger.info("the partition changed during the request", fields);
         return true;
       default:
         this.#parts.logger.warn("could not alter in-sync replicas", fields);

@@ -73,14 +73,14 @@ export class LogRepairs {
         return void this.#comeIntoRange(followed);
       case ErrorCode.FENCED_LEADER_EPOCH:
         // There is a newer epoch, which the metadata will contain.
-        logger.debug("a leader is in a newer epoch", fields);
+        logger.debug("the leader has a newer epoch", fields);
         return hold(followed);
       case ErrorCode.UNKNOWN_LEADER_EPOCH:
       case ErrorCode.NOT_LEADER_OR_FOLLOWER:
       case ErrorCode.UNKNOWN_TOPIC_ID:
       case ErrorCode.UNKNOWN_TOPIC_OR_PARTITION:
         // Most likely the leader does not know yet that it leads.
-        logger.debug("a leader does not serve a partition yet", fields);
+        logger.debug("the leader is not ready to serve a partition", fields);
         return resume(followed, backoffAfter(followed.failures++, backoffMs));
       default:
         if (followed.failures++ === 0) logger.warn("could not fetch a partition", fields);
@@ -102,8 +102,8 @@ export class LogRepairs {
       const fields = { partition: followed.name, leader: leaderId, from, to };
       // Only after an unclean election: records that were acknowledged are gone.
       if (to < highWatermark) {
-        logger.warn("a log was cut below its high watermark", { ...fields, highWatermark });
-      } else if (to < from) logger.info("a log was cut to match its leader's", fields);
+        logger.warn("truncated a log below its high watermark", { ...fields, highWatermark });
+      } else if (to < from) logger.info("truncated a log to match the leader", fields);
       // If the leader returned the same difference again, the requests would never end.
       const isSame = to === from && log.epochs.latestEpoch === epoch;
       resume(followed, isSame ? backoffMs : 0);
@@ -116,7 +116,9 @@ export class LogRepairs {
     const start = followed.startOfSplitBatch(data);
     if (start < 0) {
       const fields = { partition: followed.name, leader: leaderId, reason: followed.refusal };
-      if (followed.failures++ === 0) logger.error("what came from a leader cannot be appended", fields);
+      if (followed.failures++ === 0) {
+        logger.error("cannot append the records fetched from the leader", fields);
+      }
       // The logs agree up to here, but the leader's batches do not continue this log.
       if (followed.isMisplaced && followed.failures >= MAX_MISPLACED_FETCHES) {
         return this.#realign(followed, data);
@@ -137,7 +139,11 @@ export class LogRepairs {
     const { highWatermark, logEndOffset: from } = log;
     const to = new BatchView(records!).baseOffset;
     if (to >= from) return resume(followed, backoffMs);
-    logger.warn("a log is cut to where its leader's batch begins", { partition: followed.name, from, to });
+    logger.warn("truncating a log to the start of the leader's batch", {
+      partition: followed.name,
+      from,
+      to,
+    });
     hold(followed);
     void partition.cut(async () => {
       await log.truncateTo(to);
@@ -164,9 +170,9 @@ export class LogRepairs {
     const { logStartOffset, logEndOffset } = range;
     const fields = { partition: followed.name, from: log.logEndOffset };
     if (log.logEndOffset > logEndOffset) {
-      logger.warn("a log is cut to where its leader's ends", { ...fields, to: logEndOffset });
+      logger.warn("truncating a log to the leader's log end offset", { ...fields, to: logEndOffset });
     } else if (log.logEndOffset < logStartOffset) {
-      logger.info("a log begins anew where its leader's begins", { ...fields, to: logStartOffset });
+      logger.info("restarting a log at the leader's log start offset", { ...fields, to: logStartOffset });
     } else return resume(followed, FIRST_BACKOFF_MS);
     const isCut = await this.#cutAt(followed, Math.min(log.logEndOffset, logEndOffset), logStartOffset);
     resume(followed, isCut ? FIRST_BACKOFF_MS : backoffMs);
@@ -202,7 +208,7 @@ export class LogRepairs {
       return followed.isActive ? answer : null;
     } catch (error) {
       const fields = { partition: followed.name, reason: messageOf(error) };
-      this.#parts.logger.warn("could not learn the offsets of a leader", fields);
+      this.#parts.logger.warn("failed to list the offsets of a leader", fields);
       return null;
     }
   }

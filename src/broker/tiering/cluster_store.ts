@@ -87,7 +87,10 @@ export class ClusterStore {
     });
     const reason = await within(platform.timers, RELEASE_TIMEOUT_MS, released) ?? "timeout";
     if (reason !== "") {
-      logger.info("could not release remote storage; its next writer waits longer", { reason });
+      logger.info(
+        "failed to release the lease on remote storage; the next writer must wait until it expires",
+        { reason },
+      );
     }
   }
 
@@ -110,11 +113,12 @@ export class ClusterStore {
       id !== nodeId && image.brokers.has(id as typeof nodeId)
     );
     if (user !== undefined) {
-      return `it is not the storage of node ${user}; mount its disk, or set remote.storage.url as on that node`;
+      return `it differs from the storage of node ${user}; mount that disk, or set the same ` +
+        "remote.storage.url as on that node";
     }
     const first = [...image.brokers.keys()].find((id) => isAlive(image, id));
     const isLate = platform.clock.monotonicMs() - this.#beganMs >= times.listingMs;
-    return first === nodeId || isLate ? null : `node ${first} has not stored it yet`;
+    return first === nodeId || isLate ? null : `node ${first} has not written it yet`;
   }
 
   #checkAfter(delayMs: number): Timer {

@@ -96,7 +96,7 @@ export class StoreFollower implements StoreRights {
     const offset = tier.inForce.at(-1)?.to ?? 0;
     await log.truncateFullyAndStartAt(offset);
     partition.fetches.finish();
-    this.#parts.logger.info("a log starts again where remote storage ends, which does not continue it", {
+    this.#parts.logger.info("restarting a log at the end of remote storage, because the two do not match", {
       ...{ partition: log.name, logEndOffset, offset },
     });
   }

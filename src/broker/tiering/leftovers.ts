@@ -107,7 +107,7 @@ export class Leftovers {
     const { store, metadata, logger } = this.#parts;
     const other = (await clustersIn(store)).find((id) => id !== metadata.image.clusterId);
     if (other === undefined) return true;
-    const message = "remote storage is not searched for deleted topics: another cluster uses it too";
+    const message = "skipping the cleanup of deleted topics in remote storage: another cluster also uses it";
     logger.info(message, { cluster: other });
     return false;
   }
@@ -119,7 +119,7 @@ export class Leftovers {
       logger.info("removed a deleted partition from remote storage", { prefix, reason });
     } catch (error) {
       if (!(error instanceof StoreError)) throw error;
-      logger.warn("could not remove a deleted partition from remote storage; it is tried again later", {
+      logger.warn("failed to remove a deleted partition from remote storage; retrying later", {
         prefix,
         reason: messageOf(error),
       });

@@ -67,7 +67,7 @@ export class ChangesWriter {
       if (!(error instanceof StoreError)) throw error;
       const reason = error.message;
       if (reason !== this.#reason) {
-        logger.warn("could not store the list of changes for read-only nodes", { reason });
+        logger.warn("failed to upload the change list for read-only nodes", { reason });
       }
       this.#reason = reason;
     }
@@ -90,7 +90,7 @@ export async function readChanges(store: ObjectStore, clusterId: string): Promis
       for (const [topicId, index, version] of entries) addTo(versions, `${topicId} ${index}`, version!);
     } catch (error) {
       if (!(error instanceof DecodeError)) throw error;
-      throw new StoreError(`read ${key}: ${error.message}; remove the object if it stays damaged`);
+      throw new StoreError(`read ${key}: ${error.message}; delete the object if the error persists`);
     }
   }
   return (topicId, index) => versions.get(`${topicId} ${index}`)?.join() ?? "";

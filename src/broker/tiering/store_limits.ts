@@ -64,7 +64,7 @@ function cacheIn(
     path,
     maxBytes,
     onFailed: (reason) => {
-      logger.warn("what is read from remote storage is not kept on the disk any more", { path, reason });
+      logger.warn("the disk cache of remote storage is disabled", { path, reason });
     },
   });
 }

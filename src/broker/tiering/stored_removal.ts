@@ -55,7 +55,7 @@ export class StoredRemoval {
         if (!this.#isWanted || !rights.mayRemove(prefix)) return;
         await store.remove(key);
       }
-      const reason = "its topic has turned remote storage off";
+      const reason = "remote storage was disabled for its topic";
       logger.info("removed a partition from remote storage", { prefix, reason });
     }
     this.#doneMs = clock.monotonicMs();

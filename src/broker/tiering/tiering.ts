@@ -252,7 +252,7 @@ export class Tiering {
 
   #onDone(task: Task): void {
     if (task.reason !== null) {
-      this.#parts.logger.info("remote storage works again", { partition: nameOf(task) });
+      this.#parts.logger.info("remote storage is available again", { partition: nameOf(task) });
     }
     task.failures = 0;
     task.reason = null;
@@ -265,7 +265,7 @@ export class Tiering {
     const reason = messageOf(error);
     if (!this.#isCurrent(task) || reason === task.reason) return;
     task.reason = reason;
-    const message = "remote storage fails: the disk keeps what is not copied yet";
+    const message = "remote storage is failing: segments stay on the local disk until they are uploaded";
     this.#parts.logger.warn(message, { partition: nameOf(task), reason });
   }
 }

@@ -11,8 +11,8 @@ export function fencedErrorCode(errorCode: number, isKnown: boolean): number {
 export function admissionRefusal(errorCode: number): string | null {
   switch (errorCode) {
     case ErrorCode.INVALID_PRODUCER_EPOCH:
-      return "produce: this transaction has ended: it took too long, was aborted, or another producer has its " +
-        "transactional id now";
+      return "produce: this transaction has ended: it timed out, was aborted, or another producer now " +
+        "uses its transactional id";
     case ErrorCode.INVALID_TXN_STATE:
     case ErrorCode.TRANSACTION_ABORTABLE:
       return "produce: the partition is not in the open transaction";

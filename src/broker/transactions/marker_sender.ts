@@ -105,7 +105,7 @@ export class MarkerSender {
         : await peers.send(leader, writeTxnMarkers, { markers });
       for (const [index, share] of shares.entries()) this.#onAnswer(share, response.markers[index]);
     } catch (error) {
-      logger.debug("could not send markers of transactions", { leader, reason: messageOf(error) });
+      logger.debug("failed to send transaction markers", { leader, reason: messageOf(error) });
       for (const share of shares) this.#retry(share);
     }
   }
@@ -134,7 +134,7 @@ export class MarkerSender {
 
   /** Only an old coordinator should come here; while a current one does, its client waits. */
   #warn({ job }: Share, { topic, partition }: TopicPartition, errorCode: number): void {
-    this.#parts.logger.warn("a partition refuses the marker of a transaction", {
+    this.#parts.logger.warn("a partition rejected a transaction marker", {
       transactionalId: job.markers.transactionalId,
       topic,
       partition,

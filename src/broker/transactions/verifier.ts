@@ -116,7 +116,10 @@ export class Verifier {
         ? await askLocally(toRequest(transactions))
         : await peers.send(coordinator, addPartitionsToTxn, { transactions });
     } catch (error) {
-      logger.debug("could not ask for a transaction", { coordinator, reason: messageOf(error) });
+      logger.debug("failed to verify a transaction with its coordinator", {
+        coordinator,
+        reason: messageOf(error),
+      });
       response = { errorCode: ErrorCode.NETWORK_EXCEPTION };
     }
     const results = new Map((response.resultsByTransaction ?? []).map((one) => [one.transactionalId, one]));

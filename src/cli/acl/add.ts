@@ -11,19 +11,19 @@ export const addCommand = defineCommand({
     subject: userArgument,
     operations: operationsArgument,
     resources: resourceArguments,
-    deny: toggle("--deny", message`Deny it instead, whatever other ACLs allow.`),
+    deny: toggle("--deny", message`Deny instead of allow. A deny ACL overrides all allow ACLs.`),
     host: hostOption,
   },
   sharedOptions: connectionFlags,
   description:
-    message`Gives a user permissions on topics, groups, transactions or the cluster. A name that ends in "*" stands for all that begin so, and one that ends in "\\*" has a star at its end.`,
+    message`Grants a user permissions on topics, groups, transactions or the cluster. A name that ends in "*" is a prefix; write "\\*" for a literal star at the end.`,
   examples: [
     ["sluice acl add alice read topic:orders group:billing", "Consume a topic as a group"],
-    ["sluice acl add alice write,create 'topic:orders-*'", "Produce to every topic that begins so"],
-    ["sluice acl add bob all cluster", "Look after the cluster"],
+    ["sluice acl add alice write,create 'topic:orders-*'", "Produce to every topic with this prefix"],
+    ["sluice acl add bob all cluster", "Administer the cluster"],
     [
       "sluice acl add '*' read topic:secrets --deny --host 10.1.0.0/16",
-      "Forbid something to everybody there",
+      "Deny reads to all users from an address range",
     ],
   ],
   run: (options, context) =>

@@ -10,7 +10,7 @@ export const listCommand = defineCommand({
   options: {
     resources: anyResources,
     subject: optional(option("--for", string({ metavar: "USER" }), {
-      description: message`Only ACLs for this user; "*" is everybody.`,
+      description: message`Only ACLs for this user; "*" is all users.`,
     })),
   },
   sharedOptions: resultFlags,
@@ -18,8 +18,8 @@ export const listCommand = defineCommand({
     message`Lists ACLs: all, or those that match the given resources, including prefixes and wildcards.`,
   examples: [
     ["sluice acl list", "All rules"],
-    ["sluice acl list topic:orders", "Who may do what with a topic"],
-    ["sluice acl list --for alice -o json", "What one user may do, as JSON"],
+    ["sluice acl list topic:orders", "The ACLs of a topic"],
+    ["sluice acl list --for alice -o json", "The ACLs of one user, as JSON"],
   ],
   async run(options, context) {
     const input = { user: options.subject, resources: options.resources };

@@ -15,10 +15,10 @@ export const removeCommand = defineCommand({
   },
   sharedOptions: resultFlags,
   description:
-    message`Removes ACLs and prints them. Name them as when you added them; any matches every operation or resource.`,
+    message`Removes ACLs and prints them. Use the same arguments as for add; "any" matches every operation or resource.`,
   examples: [
     ["sluice acl remove alice read topic:orders", "One rule"],
-    ["sluice acl remove alice any any", "Everything that alice may do, and may not"],
+    ["sluice acl remove alice any any", "All ACLs of alice"],
   ],
   async run(options, context) {
     const input = { ...options, user: options.subject };

@@ -7,7 +7,7 @@ import { printResult } from "../output.ts";
 import { parseResource } from "../../admin/access/resource.ts";
 
 export const userArgument = argument(string({ metavar: "USER" }), {
-  description: message`The user, such as alice; "*" is everybody.`,
+  description: message`The user, such as alice; "*" is all users.`,
 });
 export const operationsArgument = argument(
   valueOf("OPERATIONS", (text) => text.split(",").map(parseOperation)),
@@ -18,7 +18,7 @@ export const operationsArgument = argument(
 const resource = valueOf("RESOURCE", parseResource);
 export const resourceArguments = someArguments(
   resource,
-  message`Wanted at least one resource, such as topic:orders.`,
+  message`Expected at least one resource, such as topic:orders.`,
 );
 export const anyResources = multiple(argument(resource));
 export const hostOption = optional(option("--host", string({ metavar: "ADDRESS" }), {

@@ -8,16 +8,16 @@ import { type ConnectionOptions, resultFlags } from "../connect.ts";
 const flags = {
   topic: argument(string({ metavar: "TOPIC" })),
   rate: optional(option("--rate", recordRate, {
-    description: message`Send this many records a second (as many as possible unless set).`,
+    description: message`Records to send per second (default: unlimited).`,
   })),
   size: withDefault(
     option("--size", integer({ metavar: "BYTES", min: 16, max: 10_000_000 }), {
-      description: message`The size of each record (1024 unless set).`,
+      description: message`The size of each record (default: 1024).`,
     }),
     1024,
   ),
   durationMs: withDefault(
-    option("--duration", duration, { description: message`For how long (10s unless set).` }),
+    option("--duration", duration, { description: message`How long to run (default: 10s).` }),
     10_000,
   ),
   ...producerFlags,
@@ -30,10 +30,10 @@ export const benchCommand = defineCommand({
   options: flags,
   sharedOptions: resultFlags,
   description:
-    message`Writes records to a topic, reads them at the same time, and says how many there were and how long they took. The topic is created if the brokers allow it; the records stay in it.`,
+    message`Writes records to a topic, reads them at the same time, and reports throughput and latency. The topic is created if the brokers allow it; the records stay in it.`,
   examples: [
-    ["sluice bench trial --duration 30s", "How much goes through"],
-    ["sluice bench trial --rate 1000 --size 200", "How long records take at a rate"],
+    ["sluice bench trial --duration 30s", "Measure throughput"],
+    ["sluice bench trial --rate 1000 --size 200", "Measure latency at a fixed rate"],
   ],
   run: async (options, context) => await (await import("./run.ts")).runBench(options, context),
 });

@@ -16,7 +16,7 @@ async function run(options: NodeOptions, context: CliContext): Promise<number> {
     // Only the flag is refused: log.dirs may be set for all nodes, and an ephemeral one does not use it.
     if (options.dataDir !== undefined && loaded.config.get("ephemeral")) {
       throw new UsageError(
-        "--ephemeral and --data-dir: wanted only one of them, as ephemeral data is removed",
+        "--ephemeral and --data-dir cannot be used together, because ephemeral data is deleted on exit",
       );
     }
     return loaded;
@@ -27,7 +27,7 @@ async function run(options: NodeOptions, context: CliContext): Promise<number> {
 export const brokerCommand = defineCommand({
   options: brokerFlags,
   description:
-    message`Runs a broker that any Kafka client can use. Without options it is a cluster of one node on 127.0.0.1:9092 with its data in ./sluice-data. Once it serves, one line on standard output says so; messages go to standard error.`,
+    message`Runs a broker that any Kafka client can use. Without options it is a cluster of one node on 127.0.0.1:9092 with its data in ./sluice-data. When it is ready, it prints one line on standard output; log messages go to standard error.`,
   examples: [
     ["sluice broker", "A broker on this machine"],
     [
@@ -38,7 +38,7 @@ export const brokerCommand = defineCommand({
       "sluice broker --listen 0.0.0.0:9092 --data-dir /var/lib/sluice \\\n    --set log.retention.ms=7d",
       "A server",
     ],
-    ["sluice broker --cores all", "The same on all cores; clients begin at any of its ports"],
+    ["sluice broker --cores all", "The same on all cores; clients can bootstrap from any of its ports"],
     [
       "sluice broker --listen 127.0.0.1:9094 --data-dir node-2 --join 127.0.0.1:9092",
       "One more node for the cluster of the first example",
@@ -54,7 +54,7 @@ export const controllerCommand = defineCommand({
   examples: [
     [
       "sluice controller --node-id 1 --controller-listen 10.0.0.1:9093 \\\n    --controllers 1@10.0.0.1:9093",
-      "The controller of a cluster whose brokers are elsewhere",
+      "A dedicated controller, with the brokers on other nodes",
     ],
   ],
   run: (options, context) => run({ ...options, roles: "controller" }, context),

@@ -13,7 +13,7 @@ export async function makeCertificates(options: CertificateOptions, context: Cli
   const { nodes, clients, directory, days } = options;
   const { disk, clock } = context.platform;
   if (nodes.length + clients.length === 0) {
-    throw new UsageError("wanted the hosts of a node, such as node-1,10.0.0.1, or --client NAME");
+    throw new UsageError("expected the hosts of a node, such as node-1,10.0.0.1, or --client NAME");
   }
   const holders = [
     ...nodes.map((text) => {
@@ -37,7 +37,7 @@ export async function makeCertificates(options: CertificateOptions, context: Cli
 /** A name becomes a file's. */
 function nameOf(text: string): string {
   if (/^[\p{L}\p{N}_][\p{L}\p{N}_.:@ -]*$/u.test(text) && text !== "ca") return text;
-  throw new UsageError(`"${text}" cannot be a name; wanted letters, digits and some of ._:@-, and not "ca"`);
+  throw new UsageError(`invalid name "${text}"; expected letters, digits and ._:@-, and not "ca"`);
 }
 
 async function authorityIn(directory: string, context: CliContext): Promise<Identity> {
@@ -48,7 +48,7 @@ async function authorityIn(directory: string, context: CliContext): Promise<Iden
   }
   if (disk.exists(certificatePath)) {
     throw new UsageError(
-      `${keyPath}: the key of the authority in ${certificatePath} is not there; it issues nothing without`,
+      `${keyPath}: missing key of the CA in ${certificatePath}; it is required to sign certificates`,
     );
   }
   const authority = await makeAuthority("Sluice", { fromMs: clock.wallMs(), days: AUTHORITY_DAYS });
@@ -56,7 +56,7 @@ async function authorityIn(directory: string, context: CliContext): Promise<Iden
   await disk.writeFileAtomic(certificatePath, new TextEncoder().encode(authority.certificate));
   await print(
     context,
-    `${certificatePath}\tthe authority, for everybody\n${keyPath}\tits key, for nobody else\n`,
+    `${certificatePath}\tCA certificate, public\n${keyPath}\tCA key, keep it secret\n`,
   );
   return authority;
 }

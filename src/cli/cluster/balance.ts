@@ -20,10 +20,10 @@ export const balanceCommand = defineCommand({
   },
   sharedOptions: resultFlags,
   description:
-    message`Moves replicas and leaders so that every broker has its share of replicas, stored bytes and traffic, with as few moves as possible, and spreads replicas over racks and machines. With --throttle the command waits for the end of the moves and then removes the throttle.`,
+    message`Moves replicas and leaders to balance replica counts, stored bytes and traffic across the brokers, with as few moves as possible. Also spreads replicas over racks and machines. With --throttle the command waits for the moves to finish and then removes the throttle.`,
   examples: [
-    ["sluice cluster balance --plan", "What would be moved"],
-    ["sluice cluster balance --throttle 50MiB", "Move it, with at most 50 MiB a second for each broker"],
+    ["sluice cluster balance --plan", "Show the plan"],
+    ["sluice cluster balance --throttle 50MiB", "Balance at up to 50 MiB/s per broker"],
     ["sluice cluster balance --max-moves 10 --wait", "In small steps"],
   ],
   async run(options, context) {
@@ -32,7 +32,7 @@ export const balanceCommand = defineCommand({
       const facts = await balanceFacts(cluster);
       const moves = movesOfPlan(planBalance(facts, maxMoves === undefined ? {} : { maxMoves }));
       await printMoves(moves, context);
-      if (moves.length === 0) await tell(context, "every broker has its share");
+      if (moves.length === 0) await tell(context, "the cluster is balanced");
       else if (options.plan) await tellPlan(moves, context);
       return options.plan ? ExitCode.DONE : await movePartitions(cluster, moves, options, context);
     });

@@ -37,7 +37,7 @@ export async function moveBetweenDisks(
 
 function reasonOf(errorCode: number): string | null {
   return errorCode === ErrorCode.LOG_DIR_NOT_FOUND
-    ? `the broker has no such directory; "sluice cluster disks" shows those that it has`
+    ? 'unknown directory on this broker; "sluice cluster disks" lists its directories'
     : null;
 }
 

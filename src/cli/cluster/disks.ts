@@ -18,7 +18,7 @@ export function parseDirectoryWanted(text: string): DirectoryWanted {
   const match = /^([^:=\s]+):(\d{1,9})=(\d{1,9}):(.+)$/.exec(text);
   if (match === null) {
     throw new UsageError(
-      `"${text}" is not a move; wanted TOPIC:PARTITION=BROKER:DIRECTORY, such as orders:0=1:/disk2`,
+      `invalid move "${text}"; expected TOPIC:PARTITION=BROKER:DIRECTORY, such as orders:0=1:/disk2`,
     );
   }
   const [, topic, partition, broker, directory] = match;
@@ -34,7 +34,7 @@ export const disksCommand = defineCommand({
         valueOf("TOPIC:PARTITION=BROKER:DIRECTORY", parseDirectoryWanted),
         {
           description:
-            message`Move the replica that a broker has of a partition to another of its directories. May be repeated.`,
+            message`Move a broker's replica of a partition to another of its directories. May be repeated.`,
         },
       ),
     ),
@@ -42,15 +42,15 @@ export const disksCommand = defineCommand({
   },
   sharedOptions: resultFlags,
   description:
-    message`Shows the disks of the brokers, and moves replicas from one disk of a broker to another. The replica stays in use until its copy is complete. With --throttle the command waits for the end of the moves and then removes the throttle.`,
+    message`Shows the disks of the brokers, and moves replicas from one disk of a broker to another. The replica stays in use until its copy is complete. With --throttle the command waits for the moves to finish and then removes the throttle.`,
   examples: [
-    ["sluice cluster disks", "How full the disks are"],
-    ["sluice cluster disks -m orders:0=1:/disk2 --wait", "Move what broker 1 has of a partition to /disk2"],
+    ["sluice cluster disks", "Show disk usage"],
+    ["sluice cluster disks -m orders:0=1:/disk2 --wait", "Move a replica on broker 1 to /disk2"],
   ],
   async run(options, context) {
     const { moves, throttle, wait } = options;
     if (moves.length === 0 && (wait || throttle !== undefined)) {
-      throw new UsageError("nothing to move; wanted --move");
+      throw new UsageError("nothing to move; expected --move");
     }
     return await withCluster(options, context, async (cluster) => {
       await cluster.refresh([]);

@@ -14,15 +14,15 @@ export const drainCommand = defineCommand({
   options: {
     ...drainFlags,
     plan: toggle("--plan", message`Only show what would be moved.`),
-    cancel: toggle("--cancel", message`Let the broker get replicas again; none is moved.`),
+    cancel: toggle("--cancel", message`Allow new replicas on the broker again, without moving any.`),
   },
   sharedOptions: resultFlags,
   description:
     message`Moves all replicas and leaders of a broker to others, and waits until that is done. The broker stays in the cluster, but gets no replicas (cordoned.log.dirs) until --cancel.`,
   examples: [
-    ["sluice cluster drain 3 --plan", "What would be moved"],
-    ["sluice cluster drain 3 --throttle 50MiB", "Empty broker 3, with at most 50 MiB a second"],
-    ["sluice cluster drain 3 --cancel && sluice cluster balance", "Fill it again"],
+    ["sluice cluster drain 3 --plan", "Show the plan"],
+    ["sluice cluster drain 3 --throttle 50MiB", "Drain broker 3 at up to 50 MiB/s"],
+    ["sluice cluster drain 3 --cancel && sluice cluster balance", "Undo the drain and move replicas back"],
   ],
   async run(options, context) {
     const { node } = options;

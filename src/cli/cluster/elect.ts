@@ -19,7 +19,7 @@ import { anyTopicNames } from "../shared/topic_names.ts";
 export function parsePartition(text: string): TopicPartition {
   const match = /^([^:=\s]+):(\d{1,9})$/.exec(text);
   if (match === null) {
-    throw new UsageError(`"${text}" is not a partition; wanted TOPIC:PARTITION, such as orders:0`);
+    throw new UsageError(`invalid partition "${text}"; expected TOPIC:PARTITION, such as orders:0`);
   }
   return { topic: match[1]!, partition: Number(match[2]) };
 }
@@ -32,26 +32,31 @@ export const electCommand = defineCommand({
         description: message`Only this partition. May be repeated.`,
       }),
     ),
-    preferred: toggle("--preferred", message`Let the first replica lead again where it is in sync.`),
+    preferred: toggle("--preferred", message`Elect the preferred (first) replica if it is in sync.`),
     unclean: toggle(
       "--unclean",
-      message`Let any live replica lead where no leader is left. Records that only other replicas have are lost.`,
+      message`Elect any live replica for partitions without a leader. Records that it does not have are lost.`,
     ),
-    all: toggle("--all", message`All partitions of the cluster that need it.`),
+    all: toggle("--all", message`All partitions that need an election.`),
   },
   sharedOptions: resultFlags,
   description:
-    message`Elects leaders of partitions. Preferred leaders give each broker its share of the work again after a restart; brokers also do that by themselves every few minutes. An unclean election makes a partition available whose replicas in sync are all gone, and loses the records that only they had.`,
+    message`Elects partition leaders. A preferred election rebalances leaders after a restart; brokers also do this automatically every few minutes. An unclean election makes a partition available when all its in-sync replicas are down, and loses the records that only they had.`,
   examples: [
-    ["sluice cluster elect --preferred --all", "Balance replicas and leaders over the brokers of the work"],
+    ["sluice cluster elect --preferred --all", "Rebalance all leaders"],
     ["sluice cluster elect --preferred orders", "Only the partitions of a topic"],
-    ["sluice cluster elect --unclean -p orders:0", "Rather lose records than stay offline"],
+    [
+      "sluice cluster elect --unclean -p orders:0",
+      "Bring an offline partition back, with possible data loss",
+    ],
   ],
   async run(options, context) {
     const { topics, partitions, preferred, unclean, all } = options;
-    if (preferred === unclean) throw new UsageError("which leaders? Wanted one of --preferred and --unclean");
+    if (preferred === unclean) {
+      throw new UsageError("missing election type; expected either --preferred or --unclean");
+    }
     const isNamed = topics.length > 0 || partitions.length > 0;
-    if (all === isNamed) throw new UsageError("of which partitions? Wanted topics, --partition or --all");
+    if (all === isNamed) throw new UsageError("missing partitions; expected topics, --partition or --all");
     return await withCluster(options, context, async (cluster) => {
       const places = all ? null : [...partitions, ...await chosenPartitions(cluster, topics, [])];
       const outcomes = await electLeaders(cluster, preferred ? "preferred" : "unclean", places);
@@ -79,7 +84,7 @@ async function showLeaders(
     leaderId: topics.find((one) => one.name === topic)?.partitions[partition]?.leaderId ?? -1,
   }));
   if (leaders.length === 0 && !context.isJson) {
-    return await tell(context, "no partition needed another leader");
+    return await tell(context, "no partition needed a new leader");
   }
   await printResult(context, leaders, {
     TOPIC: (one) => one.topic,

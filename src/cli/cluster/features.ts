@@ -13,7 +13,7 @@ export const featuresCommand = defineCommand({
   sharedOptions: resultFlags,
   description:
     message`Lists the features of a cluster, such as metadata.version, with their level and the highest one that all running brokers support.`,
-  examples: [["sluice cluster features", "Is an upgrade finished?"]],
+  examples: [["sluice cluster features", "Check whether an upgrade is finished"]],
   async run(options, context) {
     await printResult(context, await withCluster(options, context, describeFeatures), {
       FEATURE: (one) => one.name,
@@ -32,9 +32,9 @@ export const upgradeCommand = defineCommand({
   description:
     message`Finishes an upgrade: raises the named features, or else all, to the highest level that all brokers support. An earlier release may not start afterwards. kraft.version is raised only when it is named, because it replaces a fixed list of controllers.`,
   examples: [
-    ["sluice cluster upgrade --dry-run", "What would change"],
-    ["sluice cluster upgrade", "All nodes run the new release, and will stay with it"],
-    ["sluice cluster upgrade kraft.version=1", "Let controllers join and leave"],
+    ["sluice cluster upgrade --dry-run", "Show the changes"],
+    ["sluice cluster upgrade", "Finalize after all nodes run the new release"],
+    ["sluice cluster upgrade kraft.version=1", "Enable adding and removing controllers"],
   ],
   async run(options, context) {
     const changes = await withCluster(options, context, async (cluster) => {

@@ -11,7 +11,7 @@ export const handoverCommand = defineCommand({
   options: {
     directories: someArguments(
       string({ metavar: "DIR" }),
-      message`wanted the data directories of a stopped node`,
+      message`expected the data directories of a stopped node`,
     ),
     from: option("--from", string({ metavar: "URL" }), {
       description:
@@ -20,9 +20,12 @@ export const handoverCommand = defineCommand({
   },
   section: { title: "Remote storage", options: storeFlags },
   description:
-    message`Prepares the data directories of a single, stopped node for Apache Kafka with Aiven's plugin for tiered storage. It lists the segments of the remote storage in the topic __remote_log_metadata, and lets each log begin with its first stored record. Without that Kafka finds only the records on the disk. Nothing is removed, and Sluice can still start; then run it again before Kafka starts. A node without remote storage does not need it.`,
+    message`Prepares the data directories of a single, stopped node for Apache Kafka with Aiven's plugin for tiered storage. It registers the remote segments in the topic __remote_log_metadata, and sets each log start offset to the first remote record. Without this step Kafka finds only local records. Nothing is deleted. If you start Sluice afterwards, run this command again before you start Kafka. A node without remote storage does not need this step.`,
   examples: [
-    ["sluice cluster handover /var/lib/kafka --from s3://archive/kafka", "Before Kafka takes the node back"],
+    [
+      "sluice cluster handover /var/lib/kafka --from s3://archive/kafka",
+      "Before you switch the node back to Kafka",
+    ],
   ],
   async run(options, context) {
     const directories = [...new Set(options.directories)];
@@ -33,7 +36,7 @@ export const handoverCommand = defineCommand({
       () => handOver({ directories, store }, context.platform),
     );
     const lines = partitions.map(({ topic, index, startOffset, endOffset }) =>
-      `${topic}-${index}: offsets ${startOffset} to ${endOffset - 1} are in the store\n`
+      `${topic}-${index}: offsets ${startOffset} to ${endOffset - 1} are in remote storage\n`
     );
     await print(context, `${lines.join("")}Kafka can start now. If Sluice starts first, run this again.\n`);
     return ExitCode.DONE;

@@ -14,7 +14,7 @@ export const logLevelCommand = defineCommand({
   options: {
     level: optional(argument(choice(["trace", "debug", "info", "warning", "error"], { metavar: "LEVEL" }))),
     broker: optional(option("--broker", integer({ metavar: "N", min: 0 }), {
-      description: message`Only this broker (all that run unless set).`,
+      description: message`Only this broker (default: all running brokers).`,
     })),
   },
   sharedOptions: resultFlags,
@@ -30,7 +30,7 @@ export const logLevelCommand = defineCommand({
       const running = [...cluster.brokers.keys()].sort((a, b) => a - b);
       if (options.broker !== undefined && !running.includes(options.broker)) {
         throw new CommandError(
-          `broker ${options.broker} does not run; expected one of ${running.join(", ")}`,
+          `broker ${options.broker} is not running; expected one of ${running.join(", ")}`,
         );
       }
       return await Promise.all(

@@ -23,35 +23,39 @@ import { idsOf, removeFromQuorum } from "../shared/moves/take_out.ts";
 export const quorumCommand = defineCommand({
   options: {
     action: optional(argument(choice(["add", "remove"], { metavar: "ACTION" }), {
-      description:
-        message`Make a controller a voter, or remove it from the voters; otherwise the quorum is shown.`,
+      description: message`Add a controller to the voters, or remove it. Without an action, show the quorum.`,
     })),
     node: optional(argument(integer({ metavar: "NODE", min: 0 }), {
-      description: message`The number of the controller.`,
+      description: message`The controller id.`,
     })),
     address: optional(option("--address", address, {
-      description: message`Where the controller to add listens, when the cluster does not know.`,
+      description: message`The address of the controller to add, if the cluster does not know it.`,
     })),
   },
   sharedOptions: resultFlags,
   description:
-    message`Shows the quorum of controllers: its leader and epoch, the end of its log, and how far the voters and observers are behind. It also adds and removes voters. A controller that was started with --join becomes a voter automatically.`,
+    message`Shows the quorum of controllers: its leader and epoch, its log end offset, and the lag of voters and observers. It also adds and removes voters. A controller that was started with --join becomes a voter automatically.`,
   examples: [
-    ["sluice cluster quorum", "Who leads, who follows, who is behind"],
-    ["sluice cluster quorum remove 3", "Controller 3 votes no longer"],
-    ["sluice cluster quorum add 3", "A controller that follows gets a vote"],
+    ["sluice cluster quorum", "Show the leader, the followers and their lag"],
+    ["sluice cluster quorum remove 3", "Remove controller 3 from the voters"],
+    ["sluice cluster quorum add 3", "Make an observer a voter"],
   ],
   async run(options, context) {
     const { action, node } = options;
     if (action !== undefined && node === undefined) {
-      throw new UsageError(`"${action}" of which controller? Wanted "sluice cluster quorum ${action} NODE"`);
+      throw new UsageError(
+        `missing controller id for "${action}"; expected "sluice cluster quorum ${action} NODE"`,
+      );
     }
     await withCluster(options, context, async (cluster) => {
       if (action === undefined) return await show(await describeQuorum(cluster), context);
       await cluster.refresh([]);
       if (action === "add") await add(cluster, node!, options.address);
       else await removeFromQuorum(cluster, node!);
-      await tell(context, `controller ${node} ${action === "add" ? "votes now" : "votes no longer"}`);
+      await tell(
+        context,
+        `controller ${node} ${action === "add" ? "is now a voter" : "is no longer a voter"}`,
+      );
     });
   },
 });
@@ -61,15 +65,16 @@ async function add(cluster: Cluster, node: number, at: Address | undefined): Pro
   const replica = quorum.replicas.find((one) => one.id === node);
   if (replica === undefined) {
     throw new CommandError([
-      `node ${node} does not follow the quorum; wanted one of ${idsOf(quorum, (one) => !one.isVoter)}`,
-      `"sluice controller --join HOST:PORT" starts a controller that does.`,
+      `node ${node} is not an observer of the quorum; expected one of ` +
+      `${idsOf(quorum, (one) => !one.isVoter)}`,
+      'Start one with "sluice controller --join HOST:PORT".',
     ]);
   }
-  if (replica.isVoter) throw new CommandError(`node ${node} votes already`);
+  if (replica.isVoter) throw new CommandError(`node ${node} is already a voter`);
   const name = quorum.replicas.find((one) => one.endpoint !== null)?.endpoint?.name ?? "CONTROLLER";
   const endpoint: ControllerEndpoint | null = at === undefined ? replica.endpoint : { name, ...at };
   if (endpoint === null) {
-    throw new CommandError(`where does controller ${node} listen? Wanted --address HOST:PORT`);
+    throw new CommandError(`the address of controller ${node} is unknown; expected --address HOST:PORT`);
   }
   await addVoter(cluster, replica, [endpoint]);
 }

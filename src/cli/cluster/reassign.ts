@@ -35,9 +35,9 @@ const flags = {
     description: message`A partition and its new brokers, the preferred leader first. May be repeated.`,
   })),
   file: optional(option("-f", "--file", string({ metavar: "FILE" }), {
-    description: message`Read the partitions from a JSON file as kafka-reassign-partitions takes it.`,
+    description: message`Read the partitions from a JSON file in the format of kafka-reassign-partitions.`,
   })),
-  execute: toggle("--execute", message`Carry out the plan, instead of only showing it.`),
+  execute: toggle("--execute", message`Execute the plan instead of only showing it.`),
   cancel: toggle("--cancel", message`Cancel running moves: those of the named partitions, or all.`),
   ...moveFlags,
 };
@@ -48,15 +48,18 @@ export const reassignCommand = defineCommand({
   options: flags,
   sharedOptions: resultFlags,
   description:
-    message`Moves partitions to other brokers. The plan is shown first; --execute does it. The old replicas stay until the new ones are in sync, so nothing is unavailable meanwhile. With --throttle the command waits for the end of the moves and then removes the throttle.`,
+    message`Moves partitions to other brokers. Shows only the plan unless you pass --execute. The old replicas stay until the new ones are in sync, so partitions remain available. With --throttle the command waits for the moves to finish and then removes the throttle.`,
   examples: [
-    ["sluice cluster reassign -p orders:0=1,2,3", "Show what that would move"],
+    ["sluice cluster reassign -p orders:0=1,2,3", "Show the plan"],
     [
       "sluice cluster reassign -p orders:0=1,2,3 -p orders:1=2,3,1 \\\n    --execute --throttle 50MiB",
-      "Move two partitions, with at most 50 MiB a second",
+      "Move two partitions at up to 50 MiB/s",
     ],
-    ["sluice cluster reassign -f plan.json --execute --wait", "Do a plan of kafka-reassign-partitions"],
-    ["sluice cluster reassign --cancel", "Take back all moves under way"],
+    [
+      "sluice cluster reassign -f plan.json --execute --wait",
+      "Execute a plan from kafka-reassign-partitions",
+    ],
+    ["sluice cluster reassign --cancel", "Cancel all running moves"],
   ],
   async run(options, context) {
     const planned = readPlan(options, context);
@@ -67,14 +70,14 @@ export const reassignCommand = defineCommand({
     }
     if (wanted.length === 0) {
       if (!options.wait) {
-        throw new UsageError("nothing to move; wanted --partition, --file, --cancel or --wait");
+        throw new UsageError("nothing to move; expected --partition, --file, --cancel or --wait");
       }
       return await withCluster(options, context, (cluster) => waitForMoves(cluster, null, context));
     }
     const complete = wanted.map(({ topic, partition, replicas }) => {
       if (replicas !== null) return { topic, partition, replicas };
       throw new UsageError(
-        `where is ${topic}:${partition} to be? Wanted --partition ${topic}:${partition}=ID,...`,
+        `missing brokers for ${topic}:${partition}; expected --partition ${topic}:${partition}=ID,...`,
       );
     });
     return await withCluster(options, context, async (cluster) => {
@@ -92,9 +95,9 @@ export const reassignCommand = defineCommand({
 });
 
 function hint(moves: readonly Move[], directories: number): string {
-  if (moves.length === 0 && directories === 0) return "All of them are there already.";
+  if (moves.length === 0 && directories === 0) return "All replicas are already in place.";
   const chosen = directories === 0 ? "" : `, and directories for ${counted(directories, "replica")}`;
-  return `${summaryOfMoves(moves)}${chosen}. Nothing was done: --execute does it.`;
+  return `${summaryOfMoves(moves)}${chosen}. Nothing was changed; run with --execute to apply.`;
 }
 
 function readPlan({ file }: ReassignOptions, { platform }: CliContext): PlannedReplicas[] {
@@ -132,11 +135,11 @@ async function cancel(
   );
   const told = outcomes.map((one) =>
     one.errorCode === ErrorCode.NO_REASSIGNMENT_IN_PROGRESS
-      ? { ...one, errorMessage: "it is not being moved" }
+      ? { ...one, errorMessage: "no reassignment is in progress" }
       : one
   );
   for (const { name, errorCode } of told) {
-    if (errorCode === ErrorCode.NONE) await tell(context, `${name} stays where it was`);
+    if (errorCode === ErrorCode.NONE) await tell(context, `${name}: reassignment cancelled`);
   }
   const code = await exitCodeForOutcomes((name) => `cancel ${name}`, told, context);
   await endThrottle(cluster);

@@ -57,8 +57,8 @@ function checkEnds({ partitions }: StoredCluster): void {
     for (const [key, reason] of faults) {
       if (baseOffsetOf(key) < (inForce.at(-1)?.to ?? deletedTo)) continue;
       throw new CommandError(
-        `${key}: ${reason}. The newest records of the partition may be in this segment: try again, and if you ` +
-          "can do without them, remove the object first",
+        `${key}: ${reason}. This segment may hold the newest records of the partition: try again, or ` +
+          "delete the object first if you accept losing them",
       );
     }
   }
@@ -71,11 +71,11 @@ function checkEmpty({ platform: { disk } }: CliContext, directory: string): void
     const [first] = found.filter(({ name }) => name !== "lost+found" && name !== ".lock");
     if (first === undefined) return;
     throw new CommandError(
-      `"${directory}" has data, such as ${first.name}: wanted an empty directory, or a new one`,
+      `"${directory}" is not empty (it contains ${first.name}); expected an empty or new directory`,
     );
   } catch (error) {
     if (!(error instanceof DiskError) || error.code !== "not-a-directory") throw error;
-    throw new UsageError(`"${directory}" is a file; wanted an empty directory, or a new one`);
+    throw new UsageError(`"${directory}" is a file; expected an empty or new directory`);
   }
 }
 
@@ -95,9 +95,9 @@ function nextSteps(
   const join = others.map((id) =>
     `  sluice broker --data-dir NEW --node-id ${id} ${settings} --join HOST:9092\n`
   );
-  return `\n"${directory}" is node ${nodeId} of this cluster now. Start it with the settings that it had:\n${start}` +
+  return `\n"${directory}" is node ${nodeId} of this cluster now. Start it with its previous settings:\n${start}` +
     (join.length === 0
       ? ""
-      : `Then its other nodes, each with an empty directory:\n${join.slice(0, 4).join("")}`) +
+      : `Then start the other nodes, each with an empty directory:\n${join.slice(0, 4).join("")}`) +
     "While the old cluster runs, the new one only reads the storage. It takes over when the old one has stopped.\n";
 }

@@ -30,10 +30,11 @@ export function describeFound(cluster: StoredCluster, positions: readonly Rebuil
   );
   const topics = topicsToTell(cluster);
   const groups = sum(positions.map((one) => one.groups.size));
-  return `Cluster ${clusterId}, last copied at ${new Date(copiedMs).toISOString()}:\n` +
+  return `Cluster ${clusterId}, last backed up at ${new Date(copiedMs).toISOString()}:\n` +
     `  ${withCommas(topics.length)} topics with their configs\n` +
     `  ${withCommas(records)} records (${humanBytes(bytes)})\n` +
-    `  ${withCommas(groups)} groups with ${withCommas(sum(positions.map((one) => one.count)))} positions\n` +
+    `  ${withCommas(groups)} groups with ${withCommas(sum(positions.map((one) => one.count)))} ` +
+    "committed offsets\n" +
     (schemas === null ? "" : "  the schema registry\n");
 }
 
@@ -51,42 +52,38 @@ export function describeLost(cluster: StoredCluster, positions: readonly Rebuilt
     )
   );
   const unreadable = partitions.flatMap((one) => one.unreadable).map((key) =>
-    `  ${key}: it has no manifest, and cannot be read without one`
+    `  ${key}: cannot be read, because its manifest is missing`
   );
   const unused = sum(partitions.map(({ faults }) => faults.size));
   const movedBack = sum(positions.map((one) => one.movedBack));
   return (lines.length + gaps.length + unreadable.length === 0
-    ? "Nothing is known to be lost.\n"
-    : "Lost, as far as the last copy tells:\n") +
+    ? "No data loss was detected.\n"
+    : "Lost, according to the last backup:\n") +
     shortened(lines) + shortened(gaps) + shortened(unreadable) + describeSegments(cluster) +
     describeTransactions(cluster) +
-    (movedBack === 0
-      ? ""
-      : `Positions of groups that were moved back, because they were among what is lost: ${
-        withCommas(movedBack)
-      }\n`) +
+    (movedBack === 0 ? "" : "Committed offsets that were moved back because they pointed to lost records: " +
+      `${withCommas(movedBack)}\n`) +
     (unused === 0
       ? ""
       : `Segments that cannot be used: ${withCommas(unused)}; "sluice log verify" names them\n`) +
     (unknownFolders.length === 0
       ? ""
-      : "Deleted topics, or such as are newer than the last copy of the metadata. The cluster removes them from the " +
-        `storage after remote.storage.takeover.hold.ms, so copy before what you need: ${
-          unknownFolders.slice(0, MAX_LINES).join(", ")
-        }\n`);
+      : "Topics that were deleted, or created after the last metadata backup. The cluster deletes them " +
+        "from remote storage after remote.storage.takeover.hold.ms, so copy what you need before then: " +
+        `${unknownFolders.slice(0, MAX_LINES).join(", ")}\n`);
 }
 
 function describeSegments({ partitions }: StoredCluster): string {
   const empty = partitions.flatMap(({ withoutBatches }) => withoutBatches).map((key) => `  ${key}`);
   const counted = (count: number, text: string) => count === 0 ? "" : `${text}: ${withCommas(count)}\n`;
-  return (empty.length === 0 ? "" : `Segments whose batches are missing or cut short:\n${shortened(empty)}`) +
+  return (empty.length === 0 ? "" : `Segments whose batches are missing or truncated:\n${shortened(empty)}`) +
     counted(
       sum(partitions.map(({ repairable }) => repairable.length)),
-      "Segments with all their records whose manifests the cluster builds again",
+      "Complete segments whose manifests the cluster will rebuild",
     ) +
     counted(
       sum(partitions.map(({ objects }) => objects.foreign.length)),
-      "Objects that do not count, because their cluster was replaced by a restored or rebuilt one",
+      "Objects that are ignored because their cluster was replaced by a restored or rebuilt one",
     );
 }
 
@@ -97,11 +94,13 @@ function describeTransactions({ image, partitions }: StoredCluster): string {
   if (!isUsed || partitions.length === 0) return "";
   const cut = partitions.flatMap(({ topic, index, cutTransactions }) =>
     cutTransactions.map(({ producerId, firstOffset }) =>
-      `  ${topic}-${index}: the transaction of producer ${producerId} from offset ${firstOffset} on has lost its end`
+      `  ${topic}-${index}: the transaction of producer ${producerId} from offset ${firstOffset} has lost ` +
+      "its end marker"
     )
   );
-  return "Transactions may be incomplete: where some of their records are lost, consumers read the others as " +
-    `committed, also with read_committed.\n${shortened(cut)}`;
+  return "Transactions may be incomplete: if some of their records are lost, consumers read the rest as " +
+    "committed, even with read_committed.\n" +
+    `${shortened(cut)}`;
 }
 
 function lostIn(topic: TopicImage, { ends }: StoredCluster, stored: ReadonlyMap<string, number>): string[] {
@@ -114,10 +113,11 @@ function lostIn(topic: TopicImage, { ends }: StoredCluster, stored: ReadonlyMap<
     const count = sum(losses.map((one) => one.count));
     return count === 0
       ? []
-      : [`  ${topic.name}: all ${withCommas(count)} records, of which the storage has none`];
+      : [`  ${topic.name}: all ${withCommas(count)} records; none is in remote storage`];
   }
   return losses.map(({ index, endOffset, count }) =>
-    `  ${topic.name}-${index}: the newest ${withCommas(count)} records; it goes on at offset ${endOffset}`
+    `  ${topic.name}-${index}: the newest ${withCommas(count)} records; the log continues at offset ` +
+    `${endOffset}`
   );
 }
 

@@ -15,7 +15,7 @@ import { whileStopped } from "./stopped_node.ts";
 function parseIds(text: string): readonly number[] {
   const words = text.split(",");
   if (!words.every((word) => /^\d{1,9}$/.test(word))) {
-    throw new UsageError(`"${text}" are no controllers; wanted their numbers, such as 2,3`);
+    throw new UsageError(`invalid controller list "${text}"; expected node ids, such as 2,3`);
   }
   return words.map(Number);
 }
@@ -23,21 +23,21 @@ function parseIds(text: string): readonly number[] {
 const flags = {
   directory: optional(argument(string({ metavar: "DIR" }), {
     description:
-      message`The data directory of a remaining controller, which must be stopped. With --from, the one to make (./sluice-data unless set).`,
+      message`The data directory of a remaining controller, which must be stopped. With --from, the directory to create (default: ./sluice-data).`,
   })),
   lost: optional(option("--lost", valueOf("NODES", parseIds), {
-    description: message`The controllers that are gone for good. Without it nothing is changed.`,
+    description: message`The controllers that are permanently lost. Without this option nothing is changed.`,
   })),
   from: optional(option("--from", string({ metavar: "URL" }), {
     description:
       message`Rebuild the cluster from its remote storage alone: s3://BUCKET/PREFIX or file:///FOLDER, as in remote.storage.url.`,
   })),
   cluster: optional(option("--cluster", string({ metavar: "ID" }), {
-    description: message`With --from: which cluster, where several use the same storage.`,
+    description: message`With --from: the cluster id, if several clusters use the same storage.`,
   })),
   nodeId: optional(option("--node-id", integer({ metavar: "N", min: 0 }), {
     description:
-      message`With --from: the number of the first node (the lowest that the cluster had, unless set).`,
+      message`With --from: the id of the first node (default: the lowest id that the cluster had).`,
   })),
 };
 
@@ -47,23 +47,23 @@ export const recoverCommand = defineCommand({
   options: flags,
   section: { title: "Remote storage", options: storeFlags },
   description:
-    message`Recovers a cluster that has lost most of its controllers for good, from the data directory of a remaining one. Without --lost it only shows what that controller knows. With --lost it makes that controller the only voter; the others join it again. Metadata that only the lost ones had are lost, so this is the last resort. When all data directories are lost, --from makes a new one from the cluster's remote storage, and says what is missing.`,
+    message`Recovers a cluster that has permanently lost most of its controllers, from the data directory of a remaining one. Without --lost it only shows the state of that controller. With --lost it makes that controller the only voter; the others then rejoin. Metadata that only the lost controllers had is lost, so use this as a last resort. If all data directories are lost, --from creates a new one from the cluster's remote storage and reports what is missing.`,
   examples: [
-    ["sluice cluster recover /var/lib/sluice", "What this controller knows, and what to do"],
-    ["sluice cluster recover /var/lib/sluice --lost 2,3", "Controllers 2 and 3 do not come back"],
-    ["sluice cluster recover /var/lib/sluice --from s3://archive/kafka", "Nothing is left but the bucket"],
+    ["sluice cluster recover /var/lib/sluice", "Show the state of this controller and the next steps"],
+    ["sluice cluster recover /var/lib/sluice --lost 2,3", "Recover without controllers 2 and 3"],
+    ["sluice cluster recover /var/lib/sluice --from s3://archive/kafka", "Rebuild from the bucket alone"],
   ],
   async run(options, context) {
     const { directory, lost, from, cluster, nodeId, config, set } = options;
     if (from !== undefined) {
-      if (lost !== undefined) throw new UsageError("--lost and --from: wanted only one of them");
+      if (lost !== undefined) throw new UsageError("--lost and --from cannot be used together");
       return await (await import("./rebuild.ts")).rebuildCluster({ ...options, from }, context);
     }
     if ([cluster, nodeId, config, set[0]].some((one) => one !== undefined)) {
-      throw new UsageError("--cluster, --node-id, --config and --set are for --from URL");
+      throw new UsageError("--cluster, --node-id, --config and --set require --from URL");
     }
     if (directory === undefined) {
-      throw new UsageError("wanted the data directory of a controller, or --from URL");
+      throw new UsageError("expected the data directory of a controller, or --from URL");
     }
     return await whileStopped(context, [directory], () => showOrRecover({ directory, lost }, context));
   },
@@ -79,17 +79,20 @@ async function showOrRecover(
   const ids = others.map(({ id }) => id).join();
   await print(
     context,
-    `Controller ${meta.nodeId} of cluster ${meta.clusterId} knows the metadata up to offset ${endOffset} of epoch ` +
-      `${endEpoch}.\nThe ${isVoter ? "other voters" : "voters"} are ${ids || "none"}.\n`,
+    `Controller ${meta.nodeId} of cluster ${meta.clusterId} has metadata up to offset ${endOffset} of ` +
+      `epoch ${endEpoch}.\n` +
+      `The ${isVoter ? "other voters" : "voters"} are ${ids || "none"}.\n`,
   );
   if (isVoter && others.length === 0) {
-    throw new CommandError(`controller ${meta.nodeId} votes alone already: start it`);
+    throw new CommandError(`controller ${meta.nodeId} is already the only voter: start it`);
   }
   if (lost === undefined) {
     await print(
       context,
-      `Run this for every controller that is left, and go on with the one that has the latest epoch, then offset.\n` +
-        `What only the lost ones knew is lost: topics, configs and leaders that changed last. To let it decide alone:\n` +
+      "Run this on every remaining controller, and continue with the one that has the highest epoch, then " +
+        "the highest offset.\n" +
+        "Changes that only the lost controllers had are lost: the latest topics, configs and leaders. To " +
+        "make this controller the only voter:\n" +
         `  sluice cluster recover ${shellWord(directory)} --lost ${ids}\n`,
     );
     return ExitCode.DONE;
@@ -98,7 +101,8 @@ async function showOrRecover(
   await voteAlone(platform, directory, silentLogger);
   await print(
     context,
-    `Controller ${meta.nodeId} decides alone from now on. Start it first, then the others that are left.\n` +
+    `Controller ${meta.nodeId} is now the only voter. Start it first, then the other remaining ` +
+      "controllers.\n" +
       `Never start ${lost.join()} again with the old data.\n`,
   );
   return ExitCode.DONE;
@@ -114,12 +118,14 @@ async function checkLost(
   const strangers = lost.filter((id) => !others.some((voter) => voter.id === id));
   if (strangers.length > 0) {
     throw new UsageError(
-      `--lost: ${strangers.join()} does not vote; wanted some of ${others.map(({ id }) => id).join()}`,
+      `--lost: ${strangers.join()} is not a voter; expected one or more of ` +
+        `${others.map(({ id }) => id).join()}`,
     );
   }
   if (!isMajorityLost(remains, lost)) {
     throw new CommandError(
-      `the controllers that are left can still elect a leader: start them, then "sluice cluster quorum remove NODE"`,
+      'the remaining controllers can still elect a leader: start them, then run "sluice cluster quorum ' +
+        'remove NODE"',
     );
   }
   for (const { id, endpoints: [endpoint] } of others) {
@@ -127,6 +133,8 @@ async function checkLost(
     const connection = await network.connect(endpoint, { timeoutMs: 2_000 }).catch(() => null);
     if (connection === null) continue;
     connection.close();
-    throw new CommandError(`controller ${id} is not lost: somebody listens at ${formatAddress(endpoint)}`);
+    throw new CommandError(
+      `controller ${id} is not lost: a process is listening at ${formatAddress(endpoint)}`,
+    );
   }
 }

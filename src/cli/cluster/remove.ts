@@ -12,7 +12,10 @@ import { takeOut } from "../shared/moves/take_out.ts";
 
 const flags = {
   ...drainFlags,
-  yes: toggle("--yes", message`Remove it even if records are lost: those of partitions that only it has.`),
+  yes: toggle(
+    "--yes",
+    message`Remove the node even if it has the only copy of some partitions. Their records are lost.`,
+  ),
   cancel: toggle("--cancel", message`Admit a removed node again; do nothing else.`),
 };
 
@@ -20,19 +23,19 @@ export const removeCommand = defineCommand({
   options: flags,
   sharedOptions: { ...connectionFlags, output: outputFlags.output },
   description:
-    message`Removes a node from the cluster for good: moves its replicas to other brokers, and removes it from the voters and brokers. It does not come back when it starts again, only with --join or after --cancel. A node that is down is replaced from the replicas of others. No records are lost without --yes.`,
+    message`Removes a node from the cluster permanently: moves its replicas to other brokers, and removes it from the voters and brokers. It can rejoin only with --join or after --cancel. If the node is down, its replicas are copied from other brokers. No records are lost without --yes.`,
   examples: [
     ["sluice cluster remove 3", "Broker 3 leaves; stop its process afterwards"],
     ["sluice cluster remove 3 --fewer-replicas", "Shrink a cluster whose partitions are on every broker"],
-    ["sluice cluster remove 3 --yes", "It burnt down, and so did what only it had"],
-    ["sluice cluster remove 3 --cancel", "Let it in again, with the replicas that it gets from now on"],
+    ["sluice cluster remove 3 --yes", "Remove a destroyed node and accept the data loss"],
+    ["sluice cluster remove 3 --cancel", "Admit the node again; it starts without replicas"],
   ],
   async run(options, context) {
     const { node } = options;
     return await withCluster(options, context, async (cluster) => {
       await cluster.refresh([]);
       if (!options.cancel) return await takeOut(cluster, options, context);
-      mustSucceed(`let node ${node} in again`, await readmitNode(cluster, node));
+      mustSucceed(`admit node ${node} again`, await readmitNode(cluster, node));
       return ExitCode.DONE;
     });
   },

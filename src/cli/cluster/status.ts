@@ -11,7 +11,7 @@ import { printOverview } from "../shared/moves/overview_output.ts";
 
 const flags = {
   watch: optional(option("-w", "--watch", duration, {
-    description: message`Repeat it at this interval, such as 2s, until Ctrl-C.`,
+    description: message`Refresh at this interval, such as 2s, until Ctrl-C.`,
   })),
 };
 
@@ -21,9 +21,9 @@ export const statusCommand = defineCommand({
   options: flags,
   sharedOptions: resultFlags,
   description:
-    message`Shows the state of a cluster: controllers, brokers, under-replicated and offline partitions, and the progress of moves. In a pipe, each line begins with what it is about: cluster, controller, broker, removed (a node that runs although it was taken out), problem (what could not be found out), total or move. Ends with 1 when no controller leads.`,
+    message`Shows the state of a cluster: controllers, brokers, under-replicated and offline partitions, and the progress of moves. In a pipe, each line begins with its type: cluster, controller, broker, removed (a removed node that is still running), problem (a failed query), total or move. Exits with 1 when there is no active controller.`,
   examples: [
-    ["sluice cluster status", "How the cluster does"],
+    ["sluice cluster status", "Show the state of the cluster"],
     ["sluice cluster status --watch 2s", "Every two seconds"],
     ["sluice cluster status -o json | jq .totals.underReplicated", "For a script that waits for zero"],
   ],

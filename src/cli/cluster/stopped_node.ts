@@ -21,7 +21,9 @@ export async function whileStopped<T>(
 }
 
 function lockOf({ platform: { disk } }: CliContext, directory: string) {
-  if (!disk.exists(directory)) throw new UsageError(`"${directory}" is not there; wanted a data directory`);
+  if (!disk.exists(directory)) {
+    throw new UsageError(`"${directory}" does not exist; expected a data directory`);
+  }
   try {
     return disk.lockDirectory(directory);
   } catch (error) {

@@ -15,7 +15,10 @@ export function completionsCommand(root: Group): Command {
     examples: [
       ["source <(sluice completions bash)", "In ~/.bashrc"],
       ["source <(sluice completions zsh)", "In ~/.zshrc, after compinit"],
-      ["sluice completions fish > ~/.config/fish/completions/sluice.fish", "Once; fish finds it there"],
+      [
+        "sluice completions fish > ~/.config/fish/completions/sluice.fish",
+        "Run once; fish loads it from there",
+      ],
     ],
     async run({ shell }, context) {
       const { wordTree } = await import("./tree.ts");

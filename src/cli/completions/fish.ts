@@ -42,7 +42,7 @@ end
 complete -c sluice -f
 ${[...top, ...groups].join("\n")}
 ${line("__sluice_at", "-l version -d 'Print the version'")}
-${line("__sluice_at", "-s h -l help -d 'Say more'")}
+${line("__sluice_at", "-s h -l help -d 'Show help'")}
 ${leavesOf(tree).flatMap(leafLines).join("\n")}
 `;
 }

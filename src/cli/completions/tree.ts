@@ -56,7 +56,7 @@ export interface LeafPath {
 
 const help: WordOption = {
   names: ["-h", "--help"],
-  brief: "Say more about the command",
+  brief: "Show help for the command",
   repeats: false,
   metavar: undefined,
   values: null,

@@ -12,13 +12,13 @@ import { chosenResource, resourceFlags } from "./resource.ts";
 export const listCommand = defineCommand({
   options: {
     ...resourceFlags,
-    all: toggle("--all", message`Also show configs that have their default.`),
+    all: toggle("--all", message`Also show configs that have their default value.`),
   },
   sharedOptions: resultFlags,
   description: message`Lists configs with their values and where each value comes from.`,
   examples: [
-    ["sluice config list --topic orders", "What was set for a topic"],
-    ["sluice config list --broker 1 --all", "Everything that a broker goes by"],
+    ["sluice config list --topic orders", "The configs set on a topic"],
+    ["sluice config list --broker 1 --all", "All effective configs of a broker"],
   ],
   async run(options, context) {
     const resource = chosenResource(options);
@@ -36,13 +36,15 @@ export const getCommand = defineCommand({
   options: { name: argument(string({ metavar: "CONFIG" })), ...resourceFlags },
   sharedOptions: connectionFlags,
   description: message`Prints the value of one config and nothing else.`,
-  examples: [["sluice config get retention.ms --topic orders", "For how long records are kept"]],
+  examples: [["sluice config get retention.ms --topic orders", "The retention time of a topic"]],
   async run(options, context) {
     const resource = chosenResource(options);
     const found = await withCluster(options, context, (cluster) => configsOf(cluster, resource));
     const entry = found.find(({ name }) => name === options.name);
-    if (entry === undefined) throw new CommandError(`there is no config "${options.name}" here`);
-    if (entry.isSensitive) throw new CommandError(`"${entry.name}" is a secret, which no broker tells`);
+    if (entry === undefined) throw new CommandError(`unknown config "${options.name}"`);
+    if (entry.isSensitive) {
+      throw new CommandError(`"${entry.name}" is sensitive, so brokers do not return its value`);
+    }
     await print(context, `${entry.value ?? ""}\n`);
   },
 });

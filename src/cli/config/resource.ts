@@ -13,7 +13,7 @@ export const resourceFlags = {
   broker: optional(option("--broker", integer({ metavar: "N", min: 0 }), {
     description: message`The configs of one broker.`,
   })),
-  allBrokers: toggle("--all-brokers", message`The value for all brokers that have none of their own.`),
+  allBrokers: toggle("--all-brokers", message`The cluster-wide default for all brokers.`),
   group: optional(option("--group", string({ metavar: "GROUP" }), {
     description: message`The configs of a group.`,
   })),
@@ -29,7 +29,7 @@ export function chosenResource(
   if (allBrokers) found.push({ type: ResourceType.BROKER, name: "" });
   if (group !== undefined) found.push({ type: ResourceType.GROUP, name: group });
   if (found.length === 1) return found[0]!;
-  throw new UsageError("whose configs? Wanted one of --topic, --broker, --all-brokers and --group");
+  throw new UsageError("missing resource; expected one of --topic, --broker, --all-brokers or --group");
 }
 
 /** The known configs of a kind of resource. */

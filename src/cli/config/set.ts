@@ -13,17 +13,17 @@ export const setCommand = defineCommand({
   options: {
     changes: someArguments(
       string({ metavar: "CONFIG=VALUE" }),
-      message`Wanted CONFIG=VALUE, or CONFIG alone to give it its default again.`,
+      message`Expected CONFIG=VALUE, or CONFIG alone to reset it to its default.`,
     ),
     ...resourceFlags,
   },
   sharedOptions: connectionFlags,
   description:
-    message`Sets configs while everything runs. A name without a value gives that config its default again.`,
+    message`Sets configs without a restart. A name without a value resets that config to its default.`,
   examples: [
-    ["sluice config set retention.ms=7d --topic orders", "Keep a week"],
+    ["sluice config set retention.ms=7d --topic orders", "Keep records for a week"],
     ["sluice config set log.retention.ms=2d --all-brokers", "For every broker"],
-    ["sluice config set retention.ms --topic orders", "The default again"],
+    ["sluice config set retention.ms --topic orders", "Reset to the default"],
   ],
   async run(options, context) {
     const resource = chosenResource(options);

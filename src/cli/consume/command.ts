@@ -24,26 +24,26 @@ const flags = {
   topics: topicNames,
   from: optional(option("--from", position, {
     description:
-      message`Where to begin in each partition: start, end, an offset, -N for the last N records, -15m, or a time such as 2026-01-31T12:00, in UTC unless it names a zone. Otherwise the end, and with --exit, --until or --count the start.`,
+      message`Where to begin in each partition: start, end, an offset, -N for the last N records, -15m, or a time such as 2026-01-31T12:00, in UTC unless it has a time zone. Default: end, or start with --exit, --until or --count.`,
   })),
   until: optional(option("--until", position, {
     description:
-      message`Where to stop in each partition: a position as for --from, which is not printed. It waits for a time in the future, unless --exit is given.`,
+      message`Where to stop in each partition (exclusive), in the same format as --from. Waits for a time in the future, unless --exit is given.`,
   })),
   partitions: multiple(option("-p", "--partition", integer({ metavar: "N", min: 0 }), {
     description: message`Only this partition. May be repeated.`,
   })),
   count: optional(option("-n", "--count", integer({ metavar: "N", min: 1 }), {
-    description: message`Stop after so many records.`,
+    description: message`Stop after this many records.`,
   })),
-  exit: toggle(["-e", "--exit"], message`Stop at the offset that is the end when the command starts.`),
+  exit: toggle(["-e", "--exit"], message`Stop at the end offsets as of the start of the command.`),
   committed: toggle(
     "--committed",
-    message`Leave out records of aborted transactions, and wait for the end of open ones.`,
+    message`Skip records of aborted transactions, and wait for open transactions to end.`,
   ),
   format: optional(option("--format", template, {
     description:
-      message`What to print of each record: json, raw for nothing but the bytes of the values, or a text with %v value, %k key, %o offset, %p partition, %t topic, %h headers, %T timestamp, %% and escapes such as \\t. %v{hex} and %v{base64} write bytes as text, also of keys. A line break is added unless it ends with \\n or \\0.`,
+      message`The output format: json, raw (only the value bytes), or a template with %v value, %k key, %o offset, %p partition, %t topic, %h headers, %T timestamp, %% and escapes such as \\t. %v{hex} and %v{base64} encode the bytes; the same works for %k. A newline is added unless the template ends with \\n or \\0.`,
   })),
   short: multiple(option("-o", formatOrPlace, {
     description:
@@ -51,24 +51,24 @@ const flags = {
   })),
   nullMarker: withDefault(
     option("--null", string({ metavar: "TEXT" }), {
-      description: message`What to print for a key or value that is null; nothing unless set.`,
+      description: message`The text to print for a null key or value (default: empty).`,
     }),
     "",
   ),
   undecoded: toggle(
     "--no-decode",
-    message`Print the bytes of keys and values that were written with a schema. Otherwise they are printed as JSON, except by --format raw.`,
+    message`Do not decode keys and values that were written with a schema. By default they are printed as JSON, except with --format raw.`,
   ),
   keyAs: optional(option("--key-as", string({ metavar: "TYPE" }), {
     description:
-      message`Read keys as long, int, short, double, uuid, hex or string, as Java's serializers write them, or with the schema of a file: .avsc, .proto or .json.`,
+      message`Decode keys as long, int, short, double, uuid, hex or string, as Java's serializers write them, or with a schema file: .avsc, .proto or .json.`,
   })),
   valueAs: optional(option("--value-as", string({ metavar: "TYPE" }), {
-    description: message`The same for values.`,
+    description: message`Decode values; takes the same types as --key-as.`,
   })),
   registry: optional(option("--registry", valueOf("URL", parseUrl), {
     description:
-      message`The schema registry that knows the records. Otherwise that of SLUICE_REGISTRY, or that of the cluster.`,
+      message`The URL of the schema registry. Default: SLUICE_REGISTRY, or the cluster's own registry.`,
   })),
 };
 
@@ -79,17 +79,20 @@ export const consumeCommand = defineCommand({
   section: { title: "As a member of a group", options: groupFlags },
   sharedOptions: connectionFlags,
   description:
-    message`Prints the records of topics as they come, each value on a line. Within a partition they are in order. Ctrl-C ends it.`,
+    message`Prints the records of topics as they arrive, one value per line, in order within each partition. Press Ctrl-C to stop.`,
   examples: [
-    ["sluice consume orders", "What comes from now on"],
-    ["sluice consume orders --exit", "All that is there"],
+    ["sluice consume orders", "Only new output"],
+    ["sluice consume orders --exit", "All existing records"],
     ["sluice consume orders --from 2026-01-31 --until 2026-02-01", "One day"],
-    ["sluice consume '^orders-.*'", "All topics whose names match a pattern, also those that come later"],
+    ["sluice consume '^orders-.*'", "All topics that match a pattern, including topics created later"],
     ["sluice consume orders --from -10 --exit", "The last ten records of each partition"],
-    ["sluice consume orders --format '%p:%o %k=%v' -n 1", "One record with its place and key"],
+    ["sluice consume orders --format '%p:%o %k=%v' -n 1", "One record with its partition, offset and key"],
     ["sluice consume counts --key-as string --value-as long", "Records without a schema"],
     ["sluice consume orders payments --format json | jq .value", "Two topics as JSON"],
-    ["sluice consume orders --group billing", "Go on where the group stands, and share with its others"],
+    [
+      "sluice consume orders --group billing",
+      "Resume from the group's offsets, and share partitions with its members",
+    ],
   ],
   run: async (parsed, context) => {
     const options = withoutShort(parsed);
@@ -106,7 +109,7 @@ function withoutShort({ short, ...options }: Parsed): ConsumeOptions {
   const said: Pick<Parsed, "from" | "until" | "format"> = { ...options };
   for (const one of short) {
     const [name] = Object.keys(one) as (keyof Short)[];
-    if (said[name!] !== undefined) throw new UsageError(`-o and --${name}: both say the same thing`);
+    if (said[name!] !== undefined) throw new UsageError(`-o and --${name} cannot be used together`);
     Object.assign(said, one);
   }
   return { ...options, ...said, format: said.format ?? "%v" };

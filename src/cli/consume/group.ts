@@ -31,11 +31,11 @@ export async function runGroupConsume(
 ): Promise<number> {
   if (options.partitions.length > 0) {
     throw new UsageError(
-      "--partition and --group: wanted only one of them; a group gives out the partitions",
+      "--partition and --group cannot be used together, because the group assigns the partitions",
     );
   }
   if (options.until !== undefined) {
-    throw new UsageError("--until and --group: wanted only one of them; --exit and --count end a member");
+    throw new UsageError("--until and --group cannot be used together; use --exit or --count to stop");
   }
   // Throws for a wrong format before anything is connected.
   const print = recordPrinter(options);
@@ -163,7 +163,9 @@ class GroupReader {
     if (places.length > 0) await this.#findEnds(places);
     // Other members may have all partitions. Only with this assignor they may still have to give some up.
     else if (!this.#hasJoined && this.#options.assignor === "cooperative-sticky") return;
-    else if (!this.#hasJoined) await sayLine(this.#context, "other members of the group read all partitions");
+    else if (!this.#hasJoined) {
+      await sayLine(this.#context, "all partitions are assigned to other members of the group");
+    }
     this.#hasJoined = true;
     // Nothing may ever come that would end the wait for records.
     if (this.#isDone) void this.#consumer.close();

@@ -12,7 +12,8 @@ export const groupFlags = {
   })),
   assignor: withDefault(
     option("--assignor", choice(assignorNames, { metavar: "NAME" }), {
-      description: message`How the group shares partitions; its members must have one in common.`,
+      description:
+        message`The partition assignment strategy. All members of the group must support a common one.`,
     }),
     "range" as const,
   ),

@@ -19,7 +19,7 @@ export function lookAgain(cluster: Cluster, look: () => Promise<void>): () => vo
     try {
       await look();
     } catch (error) {
-      logger.debug("could not look for new topics", { reason: messageOf(error) });
+      logger.debug("failed to check for new topics", { reason: messageOf(error) });
     }
     wait();
   };

@@ -32,7 +32,7 @@ export function tellReset(
   place: TopicPartition,
   { from, to }: { readonly from: number; readonly to: number },
 ): void {
-  const line = `${keyOf(place)}: offset ${from} is not there any more; going on at ${to}`;
+  const line = `${keyOf(place)}: offset ${from} no longer exists; continuing at ${to}`;
   sayLine(context, line).catch(() => {});
 }
 
@@ -84,9 +84,7 @@ export class RecordOutput {
     if (type !== undefined) return type;
     if (!this.#context.platform.disk.exists(text)) {
       throw new UsageError(
-        `--${part}-as: "${text}" is neither a type nor a file; wanted ${
-          PLAIN_TYPES.join(", ")
-        } or a schema file`,
+        `--${part}-as: unknown type or file "${text}"; expected ${PLAIN_TYPES.join(", ")} or a schema file`,
       );
     }
     const { schemaOfFile } = await import("../shared/schemas/file_schema.ts");
@@ -137,12 +135,12 @@ export class RecordOutput {
     }`;
     if (this.#told.size > MAX_TOLD || this.#told.has(kind)) return;
     const hint = schema === null && json === null && this.#readAs[part] === undefined
-      ? `; --${part}-as names a type`
+      ? `; set a type with --${part}-as`
       : "";
     const line = this.#told.add(kind).size > MAX_TOLD
-      ? "further problems of records are not told; --format json has them all"
+      ? "further record warnings are suppressed; --format json shows all of them"
       : `${keyOf(place)} offset ${place.offset}: the ${part} ${
-        json === null ? "is shown as bytes" : "is odd"
+        json === null ? "is shown as bytes" : "has a warning"
       }: ${problem!.replaceAll("\n", "; ")}${hint}`;
     sayLine(this.#context, line).catch(() => {});
   }

@@ -69,9 +69,8 @@ function refuseMissingOffset(points: readonly StartingPoint[]): void {
   if (first === undefined || points.some(({ offset, endOffset }) => offset <= endOffset)) return;
   const { topic, partition, offset, startOffset, endOffset } = first;
   throw new CommandError(
-    `--from ${
-      nearestLong(offset)
-    }: ${topic}-${partition} has no such offset; it holds ${startOffset} to ${endOffset}`,
+    `--from ${nearestLong(offset)}: offset out of range for ${topic}-${partition}; expected ` +
+      `${startOffset} to ${endOffset}`,
   );
 }
 
@@ -82,7 +81,7 @@ async function explainWaiting(options: ConsumeOptions, context: CliContext): Pro
   if (!waits || !stdout.isTerminal || !stderr.isTerminal) return;
   await say(
     context,
-    "Waiting for new records; --from start begins with those that are there. Ctrl-C ends.\n",
+    "Waiting for new records; use --from start to read existing ones. Press Ctrl-C to stop.\n",
   );
 }
 

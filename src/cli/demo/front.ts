@@ -65,7 +65,7 @@ export class Front {
     this.app.post("/demo/nodes/:id/:action", async (c) => {
       const action = actions.find((one) => one === c.req.param("action"));
       if (action === undefined) {
-        throw new Problem(404, `"${c.req.param("action")}" is nothing that can be done here`);
+        throw new Problem(404, `unknown action "${c.req.param("action")}"`);
       }
       await control.run(Number(c.req.param("id")), action).catch((error) => {
         throw new Problem(409, messageOf(error));
@@ -82,7 +82,7 @@ export class Front {
 
   async #pass(request: Request): Promise<Response> {
     const body = request.body === null ? null : await request.arrayBuffer();
-    let reason = "no node is well";
+    let reason = "no node is healthy";
     for (const node of this.#nodes.filter(({ isFit }) => isFit)) {
       try {
         return await this.#passTo(node, request, body);
@@ -90,7 +90,7 @@ export class Front {
         reason = messageOf(error);
       }
     }
-    throw new Problem(503, `no node of the demo cluster answers: ${reason}`, { retryAfterS: 1 });
+    throw new Problem(503, `no node of the demo cluster responds: ${reason}`, { retryAfterS: 1 });
   }
 
   async #passTo(node: KeptNode, request: Request, sent: ArrayBuffer | null): Promise<Response> {
@@ -100,7 +100,7 @@ export class Front {
     headers.set("accept-encoding", "identity");
     const { signal, end, release } = this.#enter(node);
     const abandoned = new Promise<never>((_, reject) => {
-      signal.addEventListener("abort", () => reject(new Error(`node ${node.id} was abandoned`)));
+      signal.addEventListener("abort", () => reject(new Error(`the request to node ${node.id} was aborted`)));
     });
     abandoned.catch(() => {});
     try {
@@ -165,7 +165,7 @@ function passedOn(
       try {
         const { done, value } = await reader.read();
         if (!done) return sink.enqueue(value);
-        if (signal.aborted && !isEvents) throw new Error("the node was abandoned");
+        if (signal.aborted && !isEvents) throw new Error("the request to the node was aborted");
         sink.close();
       } catch (error) {
         if (isEvents) sink.close();

@@ -26,10 +26,10 @@ export class Keeper implements DemoControl {
 
   async run(nodeId: number, action: DemoAction): Promise<void> {
     const node = this.#nodes.get(nodeId);
-    if (node === undefined) throw new Error(`there is no node ${nodeId}`);
-    if (this.#busy.has(nodeId)) throw new Error(`node ${nodeId} is busy with what it was told before`);
+    if (node === undefined) throw new Error(`unknown node ${nodeId}`);
+    if (this.#busy.has(nodeId)) throw new Error(`node ${nodeId} is still busy with the previous action`);
     if (!actionsFor(node).includes(action)) {
-      throw new Error(`${action} is not possible as node ${nodeId} is now`);
+      throw new Error(`cannot ${action} node ${nodeId} in its current state`);
     }
     this.#busy.add(nodeId);
     try {

@@ -80,7 +80,7 @@ export class KeptNode {
     const why = outcome === null
       ? `took longer than ${START_MS / 1_000} s`
       : `ended with ${await child.ended}`;
-    throw new Error([`node ${this.id} does not start: it ${why}`, ...this.#log].join("\n"));
+    throw new Error([`node ${this.id} failed to start: it ${why}`, ...this.#log].join("\n"));
   }
 
   /** Stops it cleanly; kills it after a timeout. */

@@ -25,10 +25,8 @@ export async function runDemo(options: DemoOptions, context: CliContext): Promis
   if (platform.http === undefined) throw new CommandError("this platform has no HTTP server");
   if (options.http !== undefined && !isLoopback(options.http.host)) {
     throw new UsageError(
-      `--http ${
-        formatAddress(options.http)
-      }: whoever reaches the laboratory can kill its nodes; wanted an address of ` +
-        "this machine alone, such as 127.0.0.1:8080",
+      `--http ${formatAddress(options.http)}: anyone who can reach the demo can kill its nodes; expected ` +
+        "a loopback address, such as 127.0.0.1:8080",
     );
   }
   const directory = process.makeTemporaryDirectory("sluice-demo-");
@@ -84,9 +82,8 @@ class Demo {
       ? "A broker serves"
       : `A cluster of ${this.#nodes.length} brokers serves`;
     const lines = [
-      `${serve}${
-        this.#traffic === null ? "" : ", with sample traffic"
-      }. Everything is thrown away when Ctrl-C ends it.`,
+      `${serve}${this.#traffic === null ? "" : ", with sample traffic"}. Ctrl-C stops it and deletes its ` +
+      "data.",
       "",
       `  Dashboard   http://${formatAddress(address)}/`,
       `  Brokers     ${brokers}`,
@@ -106,7 +103,7 @@ class Demo {
     } catch (error) {
       if (!(error instanceof NetworkError)) throw error;
       if (http === USUAL_HTTP) return await this.#listen({ ...http, port: 0 });
-      throw new CommandError(`${messageOf(error)}; --http 127.0.0.1:0 takes a free port`);
+      throw new CommandError(`${messageOf(error)}; --http 127.0.0.1:0 picks a free port`);
     }
   }
 

@@ -32,7 +32,7 @@ const REVENUE_SCHEMA = {
 /** Every user of the machine can write to the demo's topics, and a deployed program would run as the demo's user. */
 export function checkIsSample({ name, text, flags }: Program): void {
   if (name === REVENUE && text === PROGRAM && JSON.stringify(flags) === JSON.stringify(FLAGS)) return;
-  throw new Error('the demo runs only its own program; "sluice stream run" runs others beside it');
+  throw new Error('the demo runs only its own program; use "sluice stream run" for others');
 }
 
 /** Registers the schema at the HTTP server of a node, and deploys the program. */

@@ -58,7 +58,7 @@ export class Traffic {
     }));
     for (const { name, errorCode, errorMessage } of await createTopics(admin, wanted)) {
       const isThere = errorCode === ErrorCode.NONE || errorCode === ErrorCode.TOPIC_ALREADY_EXISTS;
-      if (!isThere) throw new Error(`topic "${name}" cannot be made: ${errorMessage ?? errorCode}`);
+      if (!isThere) throw new Error(`cannot create topic "${name}": ${errorMessage ?? errorCode}`);
     }
     await deploySampleProgram(admin, { http: this.#platform.http!, registry, replicas: this.#replicas });
     void this.#keepOn(() => this.#produce());

@@ -25,25 +25,28 @@ async function addressOf(
   const address = formatAddress({ host, port });
   const finding = (status: Finding["status"], detail: string) => ({ status, check: `broker ${id}`, detail });
   if (state === "fenced") {
-    return finding("wrong", "it is registered, but the controller does not hear it; does it run?");
+    return finding(
+      "wrong",
+      "it is registered, but the controller gets no heartbeats from it; is it running?",
+    );
   }
   try {
     const isThere = await isItself(cluster, id);
-    if (isThere) return finding("ok", `it answers at ${address}, which it tells clients`);
+    if (isThere) return finding("ok", `it responds at its advertised address ${address}`);
     if (isThere === null) {
-      return finding("note", `a broker answers at ${address}, and does not say which one`);
+      return finding("note", `a broker responds at ${address}, but does not report its id`);
     }
     const sharers = brokers.filter((one) => one.id !== id && one.host === host && one.port === port);
     const who = sharers.length === 1 ? `broker ${sharers[0]!.id}` : "another broker";
     return finding(
       "wrong",
-      `it tells clients to come to ${address}, where ${who} answers; advertised.listeners sets its own address`,
+      `it advertises ${address}, but ${who} responds there; set the right address in advertised.listeners`,
     );
   } catch (error) {
     return finding(
       "wrong",
-      `it tells clients to come to ${address}, where nobody answers from here (${messageOf(error)}); ` +
-        "advertised.listeners sets another address",
+      `it advertises ${address}, which is not reachable from here (${messageOf(error)}); set another ` +
+        "address in advertised.listeners",
     );
   }
 }
@@ -57,13 +60,15 @@ async function clocks(cluster: Cluster, brokers: readonly BrokerOverview[]): Pro
   const wrong = told.flatMap(({ id, aheadMs }) => {
     if (aheadMs === null || Math.abs(aheadMs) <= MAX_CLOCK_DIFFERENCE_MS) return [];
     const seconds = Math.round(Math.abs(aheadMs) / 1000);
-    return [`that of broker ${id} is ${seconds} s ${aheadMs > 0 ? "ahead of" : "behind"} this machine's`];
+    return [
+      `the clock of broker ${id} is ${seconds} s ${aheadMs > 0 ? "ahead of" : "behind"} this machine's`,
+    ];
   });
   if (wrong.length > 0) {
-    return { status: "wrong", check, detail: `${wrong.join(", ")}; records expire by such times` };
+    return { status: "wrong", check, detail: `${wrong.join(", ")}; retention depends on these clocks` };
   }
   const silent = told.filter(({ aheadMs }) => aheadMs === null).map(({ id }) => id);
   return silent.length > 0 || told.length === 0
-    ? { status: "note", check, detail: `nobody told the time of broker ${silent.join(", ")}`.trimEnd() }
-    : { status: "ok", check, detail: "those of all brokers are within a second of this machine's" };
+    ? { status: "note", check, detail: `cannot get the time of broker ${silent.join(", ")}`.trimEnd() }
+    : { status: "ok", check, detail: "all broker clocks are within a second of this machine's" };
 }

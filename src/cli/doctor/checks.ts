@@ -43,7 +43,7 @@ export async function findingsOf(
 function controllers({ quorum }: ClusterOverview): Finding[] {
   const check = "controllers";
   if (quorum === null) {
-    const detail = "none leads, or none answers; more than half of them must run before anything can change";
+    const detail = "no leader, or no response; a majority of the controllers must be running for any change";
     return [{ status: "wrong", check, detail }];
   }
   const voters = quorum.replicas.filter(({ isVoter }) => isVoter);
@@ -55,10 +55,10 @@ function controllers({ quorum }: ClusterOverview): Finding[] {
   const behind = followers.filter((one) => one.lag > MAX_LAG && !silent.includes(one));
   const ids = (replicas: typeof voters) => replicas.map(({ id }) => id).join(", ");
   const troubles = [
-    ...silent.length > 0 ? [`nothing is heard of ${ids(silent)}`] : [],
+    ...silent.length > 0 ? [`no contact with ${ids(silent)}`] : [],
     ...behind.length > 0 ? [`${ids(behind)} lags behind`] : [],
   ];
-  const leads = `node ${quorum.leaderId} leads ${voters.length} of them`;
+  const leads = `node ${quorum.leaderId} is the leader of ${voters.length} voters`;
   const removed = quorum.replicas.filter(({ isRemoved }) => isRemoved);
   return [
     troubles.length > 0
@@ -68,7 +68,8 @@ function controllers({ quorum }: ClusterOverview): Finding[] {
       status: "note",
       check: `node ${id}`,
       detail:
-        `it runs, but was taken out of the cluster; "sluice cluster remove ${id} --cancel" lets it in again`,
+        `it is running, but was removed from the cluster; "sluice cluster remove ${id} --cancel" admits ` +
+        "it again",
     })),
   ];
 }
@@ -77,16 +78,16 @@ function partitions({ totals, quorum }: ClusterOverview): Finding {
   const check = "partitions";
   const troubles = [
     [totals.offline, "without a leader"],
-    [totals.underMinIsr, "with fewer replicas in sync than acks=all wants"],
-    [totals.underReplicated, "that miss a replica"],
+    [totals.underMinIsr, "with too few in-sync replicas for acks=all"],
+    [totals.underReplicated, "with a missing replica"],
   ] as const;
   const found = troubles.filter(([count]) => count > 0).map(([count, what]) => `${count} ${what}`);
   if (found.length > 0) {
     return { status: "wrong", check, detail: `of ${totals.partitions}, there are ${found.join(", ")}` };
   }
   return quorum === null
-    ? { status: "note", check, detail: "without a controller nobody knows whether they have their replicas" }
-    : { status: "ok", check, detail: `all ${totals.partitions} have a leader and every replica` };
+    ? { status: "note", check, detail: "replica state is unknown without an active controller" }
+    : { status: "ok", check, detail: `all ${totals.partitions} have a leader and all their replicas` };
 }
 
 /** One finding for each range of offsets that a replica lacks. */
@@ -100,7 +101,8 @@ function records(dirs: readonly LogDirDescription[]): Finding[] {
         check: `records of ${topic}-${partition}`,
         detail: isLost
           ? `broker ${brokerId} has lost ${offsets}, and no replica has a copy; ${command} accepts the loss`
-          : `broker ${brokerId} lacks ${offsets}, and waits for a copy; start all brokers, or accept the loss with ${command}`,
+          : `broker ${brokerId} is missing ${offsets} and is waiting for a copy; start all brokers, or ` +
+            `accept the loss with ${command}`,
       };
     })
   );
@@ -115,7 +117,7 @@ function disks(dirs: readonly LogDirDescription[], { brokers }: ClusterOverview)
     ...silent.map(({ id }): Finding => ({
       status: "wrong",
       check: `disk of broker ${id}`,
-      detail: "the broker did not tell how its disks are",
+      detail: "the broker did not report the state of its disks",
     })),
   ];
 }
@@ -126,13 +128,15 @@ function stateOfDisk(
   if (isOffline) {
     return {
       status: "wrong",
-      detail: `${path} is lost: it failed, and is used again after a restart of the broker`,
+      detail: `${path} is offline after a failure; restart the broker to use it again`,
     };
   }
   if (isSlow) {
-    return { status: "wrong", detail: `${path} takes longer than log.dir.slow.ms to make anything durable` };
+    return { status: "wrong", detail: `${path} is slow: fsync takes longer than log.dir.slow.ms` };
   }
-  if (totalBytes <= 0) return { status: "note", detail: `the broker does not tell how full ${path} is` };
+  if (totalBytes <= 0) {
+    return { status: "note", detail: `the broker does not report the disk usage of ${path}` };
+  }
   return {
     status: usableBytes < totalBytes * FREE_SHARE ? "wrong" : "ok",
     detail: `${humanBytes(usableBytes)} of ${humanBytes(totalBytes)} are free at ${path}`,
@@ -158,26 +162,27 @@ function remoteStorage(dirs: readonly LogDirDescription[]): Finding[] {
   const failing = tiered.filter(({ remote }) => remote!.failure !== null);
   const lagBytes = tiered.reduce((sum, { remote }) => sum + remote!.copyLagBytes, 0);
   if (failing.length === 0) {
-    const detail = `it has done all it was asked; ${humanBytes(lagBytes)} are still to be copied`;
+    const detail = `no operation has failed; ${humanBytes(lagBytes)} are waiting for upload`;
     return [{ status: "ok", check, detail }];
   }
   return [...Map.groupBy(failing, ({ remote }) => remote!.failure!)].map(([failure, of]): Finding => ({
     status: "wrong",
     check,
     detail:
-      `it fails for ${of.length} of ${tiered.length} partitions, whose disks keep what is not copied: ${failure}`,
+      `it is failing for ${of.length} of ${tiered.length} partitions, whose segments stay on disk until ` +
+      `they are uploaded: ${failure}`,
   }));
 }
 
 function openFiles({ platform }: CliContext): Finding {
   const check = "open files";
   const limit = platform.disk.openFilesLimit;
-  if (limit === undefined) return { status: "note", check, detail: "this system does not tell its limit" };
+  if (limit === undefined) return { status: "note", check, detail: "the limit is unknown on this system" };
   return limit < MIN_OPEN_FILES
     ? {
       status: "note",
       check,
-      detail: `${limit} are allowed here; a broker wants ${MIN_OPEN_FILES} or more (ulimit -n)`,
+      detail: `the limit is ${limit}; a broker needs ${MIN_OPEN_FILES} or more (ulimit -n)`,
     }
-    : { status: "ok", check, detail: `${limit} are allowed here` };
+    : { status: "ok", check, detail: `the limit is ${limit}` };
 }

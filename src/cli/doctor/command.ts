@@ -7,7 +7,7 @@ import { message, option, optional, string } from "../options.ts";
 const flags = {
   bundle: optional(option("--bundle", string({ metavar: "FILE" }), {
     description:
-      message`Also write a report for support into a file: state, topics, groups and configs, without records and secrets.`,
+      message`Also write a support report to a file: state, topics, groups and configs, without records or secrets.`,
   })),
 };
 
@@ -18,10 +18,10 @@ export const doctorCommand = defineCommand({
   options: flags,
   sharedOptions: resultFlags,
   description:
-    message`Looks for common problems: wrong advertised addresses, missing controllers, missing replicas, disks that have failed, are slow or full, stray folders, clocks that differ, and a low limit of open files. Exits with 1 when it finds one.`,
+    message`Checks for common problems: wrong advertised addresses, missing controllers, missing replicas, failed, slow or full disks, stray folders, clock skew, and a low open file limit. Exits with 1 when it finds one.`,
   examples: [
-    ["sluice doctor", "Is everything as it should be?"],
-    ["sluice doctor --bundle report.json", "A file to send along with a question"],
+    ["sluice doctor", "Check the cluster"],
+    ["sluice doctor --bundle report.json", "Write a report to attach to a support request"],
   ],
   run: async (options, context) => await (await import("./run.ts")).runDoctor(options, context),
 });

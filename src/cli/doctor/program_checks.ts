@@ -14,7 +14,7 @@ export async function programFindings(cluster: Cluster): Promise<Finding[]> {
       return {
         status: "wrong",
         check,
-        detail: `it fails: ${reason}; "sluice stream logs ${name}" shows more`,
+        detail: `it is failing: ${reason}; see "sluice stream logs ${name}"`,
       };
     });
   } catch (error) {

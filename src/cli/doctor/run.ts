@@ -28,7 +28,7 @@ export async function runDoctor(options: DoctorOptions, context: CliContext): Pr
   if (context.isJson) await printJson(context, findings);
   else await printFindings(findings, context);
   if (findings.every(({ status }) => status !== "wrong")) return ExitCode.DONE;
-  await sayLine(context, '"sluice help troubleshooting" says what to do.');
+  await sayLine(context, 'See "sluice help troubleshooting" for next steps.');
   return ExitCode.FAILED;
 }
 

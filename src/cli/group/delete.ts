@@ -21,7 +21,7 @@ export const deleteCommand = defineCommand({
     ["sluice group delete orders-app", "Delete a group"],
     [
       "sluice group list --state empty | cut -f1 | tr '\\n' '\\0' |\n    xargs -0 sluice group delete --",
-      "All that nobody is in",
+      "Delete all empty groups",
     ],
   ],
   async run(options, context) {

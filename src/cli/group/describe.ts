@@ -18,7 +18,7 @@ export const describeCommand = defineCommand({
   description:
     message`Shows the committed offset, end, lag and consumer of each partition, and the members of the groups. In a pipe, one line per partition begins with the name of the group and ends with member, client and host.`,
   examples: [
-    ["sluice group describe orders-app", "How far behind it is, and who is in it"],
+    ["sluice group describe orders-app", "Show the lag and the members"],
     ["sluice group describe orders-app -o json | jq '.[0].lag'", "Only the total lag"],
     ["sluice group describe orders-app | awk '$6 > 1000'", "Partitions that are far behind"],
   ],

@@ -20,13 +20,13 @@ export const listCommand = defineCommand({
   },
   sharedOptions: resultFlags,
   description:
-    message`Lists the consumer groups of a cluster, with their state and lag: how many records they still have to read.`,
+    message`Lists the consumer groups of a cluster, with their state and lag: the number of records not yet consumed.`,
   examples: [
-    ["sluice group list", "What groups there are"],
-    ["sluice group list --state empty | cut -f1", "The names of those that nobody is in"],
+    ["sluice group list", "List all groups"],
+    ["sluice group list --state empty | cut -f1", "The names of all empty groups"],
     [
       "sluice group list | cut -f1 | tr '\\n' '\\0' |\n    xargs -0 sluice group describe --",
-      "Everything about all of them",
+      "Describe all groups",
     ],
   ],
   async run(options, context) {

@@ -21,7 +21,7 @@ const flags = {
   allTopics: toggle("--all-topics", message`All partitions with a committed offset of the group.`),
   to: option("--to", resetPosition, {
     description:
-      message`The new position: start, end, an offset, -N for N records before the end, a time (in UTC unless it names a zone), -15m for a time before now, or shift:N and shift:-N from the committed offset.`,
+      message`The new position: start, end, an offset, -N for N records before the end, a time (in UTC unless it has a time zone), -15m for a time before now, or shift:N and shift:-N from the committed offset.`,
   }),
   dryRun: toggle("--dry-run", message`Only show what would change.`),
 };
@@ -30,15 +30,15 @@ export const resetCommand = defineCommand({
   options: flags,
   sharedOptions: resultFlags,
   description:
-    message`Changes the committed offsets of a group, so that its consumers begin elsewhere the next time. The group must have no members. Offsets outside of a partition become its start or end.`,
+    message`Changes the committed offsets of a group, which is where its consumers resume. The group must have no members. Offsets out of range are clamped to the start or end of the partition.`,
   examples: [
-    ["sluice group reset orders-app --all-topics --to start --dry-run", "What reading all again would mean"],
-    ["sluice group reset orders-app --topic orders --to 2026-01-31T12:00:00Z", "From a time on"],
+    ["sluice group reset orders-app --all-topics --to start --dry-run", "Preview a reset to the start"],
+    ["sluice group reset orders-app --topic orders --to 2026-01-31T12:00:00Z", "Reset to a point in time"],
     [
       "sluice group reset orders-app --topic orders:0,2-4 --to shift:-100",
-      "The last 100 again, in some partitions",
+      "Go back 100 records in some partitions",
     ],
-    ["sluice group reset orders-app --all-topics --to end", "Skip everything that is there"],
+    ["sluice group reset orders-app --all-topics --to end", "Skip all existing records"],
   ],
   async run(options, context) {
     if (options.allTopics === (options.topics.length > 0)) {

@@ -12,7 +12,7 @@ export function parseResetPosition(text: string): ResetPosition {
   if (!text.startsWith("shift:")) return parsePosition(text);
   const by = /^shift:([+-]?\d{1,19})$/.exec(text)?.[1];
   if (by === undefined) {
-    throw new UsageError(`"${text}" is not a shift; wanted shift:N or shift:-N with a number of records`);
+    throw new UsageError(`invalid shift "${text}"; expected shift:N or shift:-N with a number of records`);
   }
   return { at: "shift", by: Number(by) };
 }

@@ -17,10 +17,13 @@ export const exportCommand = defineCommand({
   options: { names: groupNames },
   sharedOptions: connectionFlags,
   description:
-    message`Prints the committed offsets of groups, one partition a line, in the format of import.`,
+    message`Prints the committed offsets of groups, one partition per line, in the format that import reads.`,
   examples: [
-    ["sluice group export billing > billing.jsonl", "Keep where a group stands"],
-    ["sluice group export billing | sluice group import -b other:9092", "Take it along to another cluster"],
+    ["sluice group export billing > billing.jsonl", "Save the offsets of a group"],
+    [
+      "sluice group export billing | sluice group import -b other:9092",
+      "Copy the offsets to another cluster",
+    ],
   ],
   async run(options, context) {
     await withCluster(options, context, async (cluster) => {
@@ -50,8 +53,8 @@ export const importCommand = defineCommand({
   },
   sharedOptions: connectionFlags,
   description:
-    message`Sets the committed offsets of groups to those that export has printed. The groups must have no members.`,
-  examples: [["sluice group import < billing.jsonl", "Put a group back to where it stood"]],
+    message`Sets the committed offsets of groups from the output of export. The groups must have no members.`,
+  examples: [["sluice group import < billing.jsonl", "Restore the saved offsets of a group"]],
   async run(options, context) {
     const positions = await readImport(options.file, context, {
       what: "position",
@@ -69,7 +72,7 @@ export const importCommand = defineCommand({
           throw new BrokerError(
             `set ${topic}-${partition} of group "${group}"`,
             errorCode,
-            isActive ? "somebody is in the group; stop its consumers first" : null,
+            isActive ? "the group has active members; stop its consumers first" : null,
           );
         }
       });

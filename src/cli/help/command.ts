@@ -28,7 +28,7 @@ export function helpCommand(root: Group): Command {
         const near = nearest(unknown, [...target.commands, ...pages].map(({ name }) => name)) ??
           (target === root ? commandLike(unknown) : null);
         throw new UsageError(
-          `"${unknown}" is neither a command nor a page` + (near === null ? "" : `; did you mean "${near}"?`),
+          `unknown command or page "${unknown}"` + (near === null ? "" : `; did you mean "${near}"?`),
         );
       }
       const { printHelp } = await import("./print_help.ts");

@@ -5,7 +5,7 @@ import { choice, message, option, withDefault } from "../options.ts";
 export const rawOutputFlags = {
   output: withDefault(
     option("-o", "--output", choice(["text", "json"], { metavar: "FORMAT" }), {
-      description: message`How results are printed: text for people, or one JSON object a line.`,
+      description: message`The output format: text, or one JSON object per line.`,
     }),
     "text" as const,
   ),

@@ -6,15 +6,17 @@ import type { ProduceOptions } from "./command.ts";
 export function checkTogether(options: ProduceOptions): void {
   const { format, keySeparator, nullMarker, tombstone, transaction, acks } = options;
   if (transaction && (acks === "0" || acks === "1")) {
-    throw new UsageError(`--transaction needs every replica; wanted --acks all, got "${acks}"`);
+    throw new UsageError(`--transaction requires --acks all, got "${acks}"`);
   }
   if (format === "json" && (keySeparator !== undefined || nullMarker !== undefined || tombstone)) {
     throw new UsageError(
-      "--key-separator, --null and --tombstone are for lines; a JSON object says all of that",
+      "--key-separator, --null and --tombstone cannot be used with JSON input",
     );
   }
   if (tombstone && keySeparator !== undefined) {
-    throw new UsageError("--tombstone and --key-separator: wanted only one, as each line is a key already");
+    throw new UsageError(
+      "--tombstone and --key-separator cannot be used together, because each line is already a key",
+    );
   }
   checkSchemas(options);
 }
@@ -22,7 +24,7 @@ export function checkTogether(options: ProduceOptions): void {
 function checkSchemas(options: ProduceOptions): void {
   const { schema, message, keySchema, keyMessage, registry, format, keySeparator, tombstone } = options;
   const refuse = (name: string, wanted: string) => {
-    throw new UsageError(`${name}: wanted ${wanted} with it`);
+    throw new UsageError(`${name} requires ${wanted}`);
   };
   if (message !== undefined && schema === undefined) refuse("--message", "--schema");
   if (keyMessage !== undefined && keySchema === undefined) refuse("--key-message", "--key-schema");
@@ -30,7 +32,9 @@ function checkSchemas(options: ProduceOptions): void {
     refuse("--registry", "--schema or --key-schema");
   }
   if (schema !== undefined && tombstone) {
-    throw new UsageError("--schema and --tombstone: wanted only one, as a tombstone has no value");
+    throw new UsageError(
+      "--schema and --tombstone cannot be used together, because a tombstone has no value",
+    );
   }
   if (keySchema !== undefined && format === "line" && keySeparator === undefined && !tombstone) {
     refuse("--key-schema", "--key-separator, --tombstone or --format json");

@@ -24,7 +24,7 @@ import { producerFlags, recordRate } from "../shared/records/producer_flags.ts";
 
 const separator = valueOf("TEXT", (text) => {
   if (text !== "") return parseEscapes(text);
-  throw new UsageError(`"" separates nothing; wanted at least one character, such as "\\t" or ":"`);
+  throw new UsageError('the separator is empty; expected at least one character, such as "\\t" or ":"');
 });
 
 const schemaPlace = string({ metavar: "SUBJECT|FILE" });
@@ -35,39 +35,39 @@ const flags = {
   format: withDefault(
     option("-o", "--format", choice(["line", "json"], { metavar: "FORMAT" }), {
       description:
-        message`Each line is a value (line, the default), or an object with value and optionally key, headers, partition and timestamp (json). Where the topic has no such partition, the key decides.`,
+        message`Each line is a value (line, the default), or an object with value and optionally key, headers, partition and timestamp (json). If the topic does not have that partition, the key selects one.`,
     }),
     "line" as const,
   ),
   keySeparator: optional(option("-k", "--key-separator", separator, {
-    description: message`Each line is a key and a value with this between them; \\t is a tab.`,
+    description: message`Split each line into key and value at this separator; \\t is a tab.`,
   })),
   nullMarker: optional(option("--null", string({ metavar: "TEXT" }), {
-    description: message`A key or value that is this text is null; a null value is a tombstone.`,
+    description: message`Send a key or value equal to this text as null; a null value is a tombstone.`,
   })),
-  tombstone: toggle("--tombstone", message`Each line is a key, and its record is a tombstone.`),
+  tombstone: toggle("--tombstone", message`Treat each line as a key, and send a tombstone for it.`),
   headers: multiple(option("-H", "--header", pair, {
     description: message`A header for every record. May be repeated.`,
   })),
   schema: optional(option("--schema", schemaPlace, {
     description:
-      message`The values are JSON and are written with a schema: the newest version of a subject, or that of a .avsc, .json or .proto file, which is registered as TOPIC-value.`,
+      message`Encode the JSON values with a schema: the latest version of a subject, or a .avsc, .json or .proto file, which is registered as TOPIC-value.`,
   })),
   keySchema: optional(option("--key-schema", schemaPlace, {
-    description: message`The same for the keys. A file is registered as TOPIC-key.`,
+    description: message`Like --schema, for keys. A file is registered as TOPIC-key.`,
   })),
   message: optional(option("--message", string({ metavar: "NAME" }), {
-    description: message`Which message of a Protobuf schema the values are; the first one unless set.`,
+    description: message`The Protobuf message type of the values (default: the first in the schema).`,
   })),
   keyMessage: optional(option("--key-message", string({ metavar: "NAME" }), {
-    description: message`The same for the keys.`,
+    description: message`The Protobuf message type of the keys.`,
   })),
   registry: optional(option("--registry", valueOf("URL", parseUrl), {
     description:
-      message`The schema registry. Otherwise that of SLUICE_REGISTRY, or the one that the nodes of the cluster have.`,
+      message`The URL of the schema registry. Default: SLUICE_REGISTRY, or the cluster's own registry.`,
   })),
   partition: optional(option("-p", "--partition", integer({ metavar: "N", min: 0 }), {
-    description: message`Send everything to this partition; otherwise the key decides.`,
+    description: message`Send all records to this partition. By default the key selects the partition.`,
   })),
   ...producerFlags,
   transaction: toggle(
@@ -75,7 +75,7 @@ const flags = {
     message`Write all records in one transaction: consumers of committed records see all of them or none.`,
   ),
   rate: optional(option("--rate", recordRate, {
-    description: message`Send at most this many records a second.`,
+    description: message`Send at most this many records per second.`,
   })),
 };
 
@@ -86,13 +86,13 @@ export const produceCommand = defineCommand({
   options: flags,
   sharedOptions: connectionFlags,
   description:
-    message`Sends each line of standard input or of a file as a record. A topic that is not there is created if the brokers allow it. Ends with 1 when a record could not be stored.`,
+    message`Sends each line of standard input or of a file as a record. A missing topic is created if the brokers allow it. Exits with 1 when a record could not be stored.`,
   examples: [
     ["echo hello | sluice produce greetings", "One record"],
     ["sluice produce users -k : -f users.txt -z zstd", "Lines such as id:name, compressed"],
     [`echo '{"key":"7","value":null}' | sluice produce users --format json`, "A tombstone"],
-    ["sluice produce orders -f day.txt --transaction", "The whole file or nothing of it"],
-    ["sluice produce orders --schema order.avsc -f orders.jsonl", "Lines of JSON as Avro"],
+    ["sluice produce orders -f day.txt --transaction", "Send a file atomically"],
+    ["sluice produce orders --schema order.avsc -f orders.jsonl", "Encode JSON lines as Avro"],
     ["sluice consume a --format json --exit | sluice produce b --format json", "Copy a topic"],
   ],
   run: async (options, context) => await (await import("./run.ts")).runProduce(options, context),

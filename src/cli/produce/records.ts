@@ -40,7 +40,7 @@ export function recordMaker(format: LineFormat, schemas = NO_SCHEMAS): RecordMak
   if (format.format === "json") {
     return (line) => {
       const text = textOf(line);
-      if (text === null) throw new UsageError("it is not UTF-8; wanted JSON, which always is");
+      if (text === null) throw new UsageError("invalid UTF-8; expected JSON in UTF-8");
       if (text.trim() === "") return null;
       const record = jsonRecord(text, schemas);
       return { ...common, ...record, headers: [...headers, ...record.headers] };
@@ -60,7 +60,7 @@ export function recordMaker(format: LineFormat, schemas = NO_SCHEMAS): RecordMak
     if (at < 0) {
       // An empty line has no key to be a record of; editors and people leave some at the end.
       if (isBlank(line)) return null;
-      throw new UsageError(`there is no ${JSON.stringify(format.keySeparator)} between a key and a value`);
+      throw new UsageError(`missing separator ${JSON.stringify(format.keySeparator)} between key and value`);
     }
     const value = line.subarray(at + separator.length);
     return { ...common, key: keyOf(line.subarray(0, at)), value: valueOf(value) };
@@ -78,7 +78,7 @@ function bytesMaker(orNull: (bytes: Uint8Array) => Uint8Array | null, hasSchema:
     const given = orNull(bytes);
     if (given === null) return null;
     const json = textOf(given);
-    if (json === null) throw new UsageError("it is not UTF-8; wanted JSON, which always is");
+    if (json === null) throw new UsageError("invalid UTF-8; expected JSON in UTF-8");
     return new JsonPart(json);
   };
 }

@@ -92,12 +92,12 @@ export async function runProduce(options: ProduceOptions, context: CliContext): 
   });
   if (tally.failed > 0) {
     const count = `${withCommas(tally.failed)} of ${withCommas(tally.stored + tally.failed)}`;
-    const end = options.transaction ? ", so none of them counts" : "";
+    const end = options.transaction ? ", so the transaction was aborted" : "";
     return await complain(context, ...tally.reasons, `${count} records were not stored${end}`);
   }
   if (tally.isAborted) {
     throw new CommandError(
-      "told to end before the transaction was committed, so none of its records counts",
+      "interrupted before the transaction was committed, so none of its records is committed",
       ExitCode.INTERRUPTED,
     );
   }
@@ -132,7 +132,7 @@ async function sendAll(sending: Sending, source: ByteSource): Promise<boolean> {
     await interrupts.orAsked(cluster.topic(options.topic, { allowAutoCreate: true }));
     const maxRecordBytes = await interrupts.orAsked(maxBytesOf(options.topic, cluster));
     if (maxRecordBytes === undefined) {
-      await complain(context, "told to end before a broker had answered; nothing was sent");
+      await complain(context, "interrupted before a broker responded; nothing was sent");
       return true;
     }
     if (writer !== null) await interrupts.orAsked(writer.open());
@@ -179,11 +179,11 @@ async function sendLines(sending: Sending, maxRecordBytes: number, input: Input)
     onRetry: (reason, attempts) => {
       if (attempts < TOLD_AFTER_ATTEMPTS || tally.isRetryTold) return;
       tally.isRetryTold = true;
-      cluster.options.logger.warn("not stored yet, trying again", { reason: reason.message });
+      cluster.options.logger.warn("not stored yet, retrying", { reason: reason.message });
     },
   });
   if (isTyped(options, context)) {
-    await say(context, "Type records, one a line. Ctrl-D ends.\n");
+    await say(context, "Type one record per line. Press Ctrl-D to finish.\n");
   }
   try {
     await orAbort(transaction, feed(sending, producer, input));
@@ -192,7 +192,7 @@ async function sendLines(sending: Sending, maxRecordBytes: number, input: Input)
     await interrupts.orAsked(closed);
     if (interrupts.asked) await Promise.race([closed, context.platform.timers.sleep(GRACE_MS)]);
     if (tally.underWay > 0) {
-      tally.onFailure("told to end before the brokers had stored everything", tally.underWay);
+      tally.onFailure("interrupted before the brokers had stored all records", tally.underWay);
     }
     if (transaction !== undefined) {
       tally.isAborted = tally.failed > 0 || interrupts.asked;

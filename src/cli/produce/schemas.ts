@@ -72,8 +72,8 @@ export class RecordWriter {
     const [keys, values] = [await this.#encode(drafts, "key"), await this.#encode(drafts, "value")];
     return drafts.map((draft, index) => {
       const [key, value] = [keys[index] ?? null, values[index] ?? null];
-      if (key instanceof SchemaError) return `the key does not fit its schema: ${key.message}`;
-      if (value instanceof SchemaError) return `the value does not fit its schema: ${value.message}`;
+      if (key instanceof SchemaError) return `the key does not match its schema: ${key.message}`;
+      if (value instanceof SchemaError) return `the value does not match its schema: ${value.message}`;
       return { ...draft, key, value };
     });
   }

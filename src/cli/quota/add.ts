@@ -8,15 +8,15 @@ import { entityFlags, neededEntity, parseLimit } from "./values.ts";
 
 export const addCommand = defineCommand({
   options: {
-    limits: someArguments(pair, message`Wanted at least one limit, such as producer_byte_rate=10MiB.`),
+    limits: someArguments(pair, message`Expected at least one limit, such as producer_byte_rate=10MiB.`),
     ...entityFlags,
   },
   sharedOptions: connectionFlags,
   description:
-    message`Limits what clients may do on each broker: producer_byte_rate and consumer_byte_rate in bytes a second, request_percentage of a processor, controller_mutation_rate in partitions a second, and connection_creation_rate of an address. A limit that is there is replaced.`,
+    message`Sets client quotas, which apply per broker: producer_byte_rate and consumer_byte_rate in bytes per second, request_percentage of one CPU, controller_mutation_rate in partitions per second, and connection_creation_rate per address. Replaces an existing quota.`,
   examples: [
     ["sluice quota add --for alice producer_byte_rate=10MiB consumer_byte_rate=20MiB", "For a user"],
-    ["sluice quota add --for '*' request_percentage=50", "For every user without one of their own"],
+    ["sluice quota add --for '*' request_percentage=50", "The default for all users"],
     ["sluice quota add --ip 10.1.2.3 connection_creation_rate=5", "For an address"],
   ],
   async run(options, context) {

@@ -10,10 +10,10 @@ import { entityFlags, entityOf } from "./values.ts";
 export const listCommand = defineCommand({
   options: entityFlags,
   sharedOptions: resultFlags,
-  description: message`Lists how much users, client ids and addresses may send, read and ask for.`,
+  description: message`Lists the quotas of users, client ids and addresses.`,
   examples: [
     ["sluice quota list", "All quotas"],
-    ["sluice quota list --for alice", "Those of one user"],
+    ["sluice quota list --for alice", "The quotas of one user"],
   ],
   async run(options, context) {
     const { quotas } = await withCluster(

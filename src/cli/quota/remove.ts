@@ -9,10 +9,11 @@ import { entityFlags, neededEntity } from "./values.ts";
 export const removeCommand = defineCommand({
   options: { names: multiple(argument(string({ metavar: "QUOTA" }))), ...entityFlags },
   sharedOptions: connectionFlags,
-  description: message`Removes limits of a user, client id or address; all of them unless some are named.`,
+  description:
+    message`Removes the named quotas of a user, client id or address, or all of them if none is named.`,
   examples: [
     ["sluice quota remove --for alice", "All limits of a user"],
-    ["sluice quota remove --for alice producer_byte_rate", "One of them"],
+    ["sluice quota remove --for alice producer_byte_rate", "One limit of a user"],
   ],
   async run(options, context) {
     const input = { ...neededEntity(options), names: options.names };

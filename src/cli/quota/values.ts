@@ -8,13 +8,14 @@ import { message, option, optional, string } from "../options.ts";
 /** The entity of a quota: a user, a client id, or both. */
 export const entityFlags = {
   subject: optional(option("--for", string({ metavar: "USER" }), {
-    description: message`For a user; "*" is every user without a quota of their own.`,
+    description: message`For a user; "*" is the default for all users.`,
   })),
   clientId: optional(option("--client-id", string({ metavar: "ID" }), {
-    description: message`For a client id, of one user with --for; "*" is every other one.`,
+    description:
+      message`For a client id, or with --for a client id of one user; "*" is the default for all client ids.`,
   })),
   ip: optional(option("--ip", string({ metavar: "ADDRESS" }), {
-    description: message`For an address; "*" is every other one.`,
+    description: message`For an address; "*" is the default for all addresses.`,
   })),
 };
 
@@ -37,7 +38,7 @@ export function neededEntity(options: EntityOptions) {
 export function parseLimit(name: string, text: string): number {
   const value = /^\d+(\.\d+)?$/.test(text) ? Number(text) : parseSize(text);
   if (value === null) {
-    throw new UsageError(`${name}: "${text}" is not a limit; wanted a number such as 1000 or 10MiB`);
+    throw new UsageError(`${name}: invalid limit "${text}"; expected a number such as 1000 or 10MiB`);
   }
   return value;
 }

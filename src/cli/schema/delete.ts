@@ -21,10 +21,10 @@ export const deleteCommand = defineCommand({
   },
   sharedOptions: registryFlags,
   description:
-    message`Deletes a subject, or one version of it. Its schemas can still be found by their ids, so that old records stay readable, unless they are deleted for good.`,
+    message`Deletes a subject, or one version of it. Its schemas can still be found by their ids, so that old records stay readable, unless they are deleted permanently.`,
   examples: [
-    ["sluice schema delete orders-value", "No producer shall use it any more"],
-    ["sluice schema delete orders-value --version 3 --permanent", "Forget a version that was a mistake"],
+    ["sluice schema delete orders-value", "Soft-delete a subject"],
+    ["sluice schema delete orders-value --version 3 --permanent", "Delete one version permanently"],
   ],
   async run(options, context) {
     const registry = await openRegistry(options, context);

@@ -9,12 +9,12 @@ import { schemasOf } from "../shared/schemas/schemas.ts";
 export const listCommand = defineCommand({
   options: {
     prefix: optional(argument(string({ metavar: "PREFIX" }))),
-    all: toggle("--all", message`Every version, and not only the newest of each subject.`),
+    all: toggle("--all", message`Show every version, not only the latest of each subject.`),
   },
   sharedOptions: { ...registryFlags, ...outputFlags },
-  description: message`Lists the subjects of a schema registry, or those whose names begin with a text.`,
+  description: message`Lists the subjects of a schema registry, optionally filtered by a prefix.`,
   examples: [
-    ["sluice schema list", "What schemas there are"],
+    ["sluice schema list", "List all subjects"],
     ["sluice schema list orders- --all", "All versions of the schemas of a topic"],
   ],
   async run(options, context) {

@@ -22,9 +22,9 @@ export const registerCommand = defineCommand({
   },
   sharedOptions: registryFlags,
   description:
-    message`Registers a schema as the newest version of a subject, and prints its id. A schema that is there already keeps its id. The file - is standard input.`,
+    message`Registers a schema as the newest version of a subject, and prints its id. An already registered schema keeps its id. The file - is standard input.`,
   examples: [
-    ["sluice schema register orders-value order.avsc", "Say what the values of a topic look like"],
+    ["sluice schema register orders-value order.avsc", "Register the schema of a topic's values"],
     [
       "sluice schema register orders-value order.proto \\\n    --reference money.proto=money:1",
       "A schema that imports another one",
@@ -43,10 +43,10 @@ export const checkCommand = defineCommand({
   options: schemaFlags,
   sharedOptions: registryFlags,
   description:
-    message`Checks whether a schema is compatible as the next version of a subject, and prints what is not. Registers nothing. Exits with 1 when it is incompatible.`,
+    message`Checks whether a schema is compatible as the next version of a subject, and prints the incompatibilities. Registers nothing. Exits with 1 when it is incompatible.`,
   examples: [[
     "sluice schema check orders-value order.avsc",
-    "Look before a release whether consumers can go on",
+    "Check compatibility before a release",
   ]],
   async run(options, context) {
     const body = await bodyOf(options, context);
@@ -57,7 +57,7 @@ export const checkCommand = defineCommand({
       throw error;
     });
     const { is_compatible: isCompatible, messages } = isFields(answer) ? answer : {};
-    if (isCompatible === true) return await tell(context, `${options.subject} can take this schema`);
+    if (isCompatible === true) return await tell(context, `the schema is compatible with ${options.subject}`);
     throw new CommandError([
       `the schema is not compatible with ${options.subject}`,
       ...(Array.isArray(messages) ? messages.map(String) : []),

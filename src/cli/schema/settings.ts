@@ -14,7 +14,10 @@ import { RegistryRefusal } from "../shared/schemas/registry_client.ts";
 const NOT_SET = 40401;
 
 const subject = optional(argument(string({ metavar: "SUBJECT" })));
-const unset = toggle("--unset", message`Remove the setting, so that the one of the registry applies again.`);
+const unset = toggle(
+  "--unset",
+  message`Remove the setting, so that the registry's global setting applies again.`,
+);
 
 export const compatibilityCommand = defineCommand({
   options: {
@@ -28,7 +31,7 @@ export const compatibilityCommand = defineCommand({
   },
   sharedOptions: { ...registryFlags, ...outputFlags },
   description:
-    message`Prints or sets the compatibility level: what new versions of a subject must be compatible with. Without a subject it is that of the whole registry.`,
+    message`Prints or sets the compatibility level that new versions of a subject must meet. Without a subject, it applies to the whole registry.`,
   examples: [
     ["sluice schema compatibility orders-value", "The level that applies to a subject"],
     [
@@ -50,18 +53,18 @@ export const modeCommand = defineCommand({
       description: message`The new mode.`,
     })),
     unset,
-    force: toggle("--force", message`Allow IMPORT also where there are schemas already.`),
+    force: toggle("--force", message`Allow IMPORT even if schemas already exist.`),
   },
   sharedOptions: { ...registryFlags, ...outputFlags },
   description:
-    message`Prints or sets the mode of a subject: READWRITE, READONLY, or IMPORT for schemas that bring their ids. Without a subject it is that of the whole registry.`,
+    message`Prints or sets the mode of a subject: READWRITE, READONLY, or IMPORT to register schemas with given ids. Without a subject, it applies to the whole registry.`,
   examples: [
-    ["sluice schema mode", "Whether schemas can be registered"],
-    ["sluice schema mode orders-value --to READONLY", "Keep the schemas of a topic as they are"],
-    ["sluice schema mode orders-value --unset", "What applies to all applies to it again"],
+    ["sluice schema mode", "Show the mode of the registry"],
+    ["sluice schema mode orders-value --to READONLY", "Make a subject read-only"],
+    ["sluice schema mode orders-value --unset", "Return to the global mode"],
   ],
   async run({ to, force, ...options }, context) {
-    if (force && to === undefined) throw new UsageError("--force goes with --to");
+    if (force && to === undefined) throw new UsageError("--force requires --to");
     const body = to === undefined ? null : { mode: to };
     await showOrChange("mode", "mode", { ...options, body, query: force ? "?force=true" : "" }, context);
   },
@@ -82,7 +85,7 @@ async function showOrChange(
   { subject, unset, body, query = "", ...options }: Setting,
   context: CliContext,
 ): Promise<void> {
-  if (unset && body !== null) throw new UsageError("wanted --to or --unset, and not both");
+  if (unset && body !== null) throw new UsageError("--to and --unset cannot be used together");
   const registry = await openRegistry(options, context);
   const path = `/${route}${subject === undefined ? "" : `/${encodeURIComponent(subject)}`}`;
   const of = subject ?? "the registry";

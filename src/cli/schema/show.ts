@@ -15,20 +15,19 @@ export const showCommand = defineCommand({
     subject: optional(argument(string({ metavar: "SUBJECT" }))),
     version,
     id: optional(option("--id", integer({ min: 0, metavar: "NUMBER" }), {
-      description: message`The schema with this id, which records begin with.`,
+      description: message`The schema id, as found at the start of a record.`,
     })),
   },
   sharedOptions: { ...registryFlags, ...outputFlags },
-  description:
-    message`Prints the text of a schema: the newest version of a subject, another one, or that of an id.`,
+  description: message`Prints the text of a schema, by subject (the latest or a given version) or by id.`,
   examples: [
-    ["sluice schema show orders-value", "What the records of a topic look like"],
+    ["sluice schema show orders-value", "The latest schema of a topic's values"],
     ["sluice schema show orders-value --version 1 > old.avsc", "Keep an old version in a file"],
-    ["sluice schema show --id 7", "The schema of a record that begins with this id"],
+    ["sluice schema show --id 7", "The schema with a given id"],
   ],
   async run({ subject, version, id, ...options }, context) {
     if ((subject === undefined) === (id === undefined) || (id !== undefined && version !== undefined)) {
-      throw new UsageError("wanted the name of a subject, or --id alone");
+      throw new UsageError("expected either a subject or --id");
     }
     const registry = await openRegistry(options, context);
     const path = subject === undefined

@@ -16,12 +16,12 @@ export const exportCommand = defineCommand({
   options: { prefix: optional(argument(string({ metavar: "PREFIX" }))) },
   sharedOptions: registryFlags,
   description:
-    message`Prints all versions of the subjects of a registry, or of those whose names begin with a text, one a line, as import takes them.`,
+    message`Prints all versions of all subjects, or of those with a prefix, one per line, in the format that import reads.`,
   examples: [
-    ["sluice schema export > schemas.jsonl", "Keep all schemas in a file"],
+    ["sluice schema export > schemas.jsonl", "Save all schemas to a file"],
     [
       "sluice schema export --registry http://old:8081 | sluice schema import",
-      "Take them along from another registry, with their ids",
+      "Copy schemas from another registry, with their ids",
     ],
   ],
   async run(options, context) {
@@ -37,8 +37,8 @@ export const importCommand = defineCommand({
   options: { file: fileFlag },
   sharedOptions: registryFlags,
   description:
-    message`Registers the schemas that export has printed under their subjects, versions and ids, so that records which name these ids can be read. The subjects must have no schemas yet, or the same.`,
-  examples: [["sluice schema import < schemas.jsonl", "Put the schemas of a file into a registry"]],
+    message`Registers schemas from the output of export, with the same subjects, versions and ids, so that existing records stay readable. Each subject must be empty or have the same schemas.`,
+  examples: [["sluice schema import < schemas.jsonl", "Import the schemas in a file"]],
   async run(options, context) {
     const entries = await readImport(options.file, context, {
       what: "schema",

@@ -8,7 +8,7 @@ import { message, someArguments, string, valueOf } from "../options.ts";
 /** One group or more. */
 export const groupNames = someArguments(
   string({ metavar: "GROUP" }),
-  message`Wanted the name of at least one group.`,
+  message`Expected the name of at least one group.`,
 );
 
 /** A topic and the partitions of it that are meant; all when there are none. */
@@ -22,7 +22,7 @@ export function parseChosenTopic(text: string): ChosenTopic {
   const at = text.lastIndexOf(":");
   const topic = at < 0 ? text : text.slice(0, at);
   const list = at < 0 ? [] : text.slice(at + 1).split(",");
-  const refuse = () => new UsageError(`"${text}" names no partitions; wanted TOPIC or TOPIC:PARTITION,...`);
+  const refuse = () => new UsageError(`invalid partitions "${text}"; expected TOPIC or TOPIC:PARTITION,...`);
   if (topic === "") throw refuse();
   const partitions = list.flatMap((part) => {
     const match = /^(\d{1,9})(?:-(\d{1,9}))?$/.exec(part);

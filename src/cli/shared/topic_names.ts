@@ -5,7 +5,7 @@ import { argument, message, multiple, someArguments, string } from "../options.t
 /** One topic or more. */
 export const topicNames = someArguments(
   string({ metavar: "TOPIC" }),
-  message`Wanted the name of at least one topic.`,
+  message`Expected the name of at least one topic.`,
 );
 
 /** Any number of topics. */

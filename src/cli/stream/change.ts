@@ -22,17 +22,17 @@ function changeCommand(
 }
 
 export const pauseCommand = changeCommand(pauseProgram, {
-  description: message`Ends a deployed program on all brokers until it is resumed. It keeps its place.`,
-  examples: [["sluice stream pause orders", "Stop a program for a while"]],
+  description: message`Stops a deployed program on all brokers until it is resumed. Its offsets are kept.`,
+  examples: [["sluice stream pause orders", "Pause a program"]],
 });
 
 export const resumeCommand = changeCommand(resumeProgram, {
-  description: message`Runs a paused program again, from where it was.`,
-  examples: [["sluice stream resume orders", "Go on"]],
+  description: message`Resumes a paused program from its committed offsets.`,
+  examples: [["sluice stream resume orders", "Resume a program"]],
 });
 
 export const removeCommand = changeCommand(removeProgram, {
   description:
-    message`Ends a deployed program on all brokers and removes it. Its group and its topics stay, so that it goes on from there when it is deployed again.`,
-  examples: [["sluice stream remove orders", "Take a program out of the cluster"]],
+    message`Stops a deployed program on all brokers and removes it. Its group and topics are kept, so it resumes if you deploy it again.`,
+  examples: [["sluice stream remove orders", "Remove a program from the cluster"]],
 });

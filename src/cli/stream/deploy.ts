@@ -30,7 +30,8 @@ export async function deployProgram(given: DeployOptions, context: CliContext): 
   const bytes = new TextEncoder().encode(text).length;
   if (bytes > MAX_PROGRAM_BYTES) {
     throw new UsageError(
-      `"${file}" is ${bytes} bytes of JavaScript with all that it imports; wanted at most ${MAX_PROGRAM_BYTES}`,
+      `"${file}" is ${bytes} bytes of JavaScript including its imports; expected at most ` +
+        `${MAX_PROGRAM_BYTES}`,
     );
   }
   await check(text, { file, name }, context);
@@ -72,7 +73,8 @@ export async function withDeployments<T>(
       await timers.sleep(TOPIC_INTERVAL_MS);
     }
     throw new CommandError([
-      `this cluster runs no deployed programs: it has no topic ${PROGRAMS_TOPIC}, or you may not see it`,
+      `this cluster does not run deployed programs: topic ${PROGRAMS_TOPIC} is missing, or you are not ` +
+      "authorized to see it",
       "Brokers with stream.deploy.enable=true in their configs create it.",
     ]);
   });
@@ -115,7 +117,7 @@ async function untilStarted(
       if (instance.state === "failing") {
         throw new CommandError([
           `${name} is deployed, but fails on broker ${brokerId}: ${instance.reason}`,
-          `It is tried again; "sluice stream logs ${name}" shows more.`,
+          `The broker will retry; see "sluice stream logs ${name}".`,
         ]);
       }
       return await tell(context, `${name}: runs on broker ${brokerId}`);
@@ -124,11 +126,11 @@ async function untilStarted(
   if (starting !== null) {
     throw new CommandError([
       `${name} is deployed, but broker ${starting} has not started it within ${START_TIMEOUT_MS / 1_000} s`,
-      '"sluice stream list" shows how it gets on.',
+      'Check its status with "sluice stream list".',
     ]);
   }
   throw new CommandError([
     `${name} is deployed, but no broker has started it within ${START_TIMEOUT_MS / 1_000} s`,
-    "Does any of them have stream.deploy.enable=true?",
+    "Is stream.deploy.enable=true set on any broker?",
   ]);
 }

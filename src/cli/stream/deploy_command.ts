@@ -9,7 +9,7 @@ const flags = {
   file: argument(string({ metavar: "FILE" })),
   name: optional(option("--name", string({ metavar: "NAME" }), {
     description:
-      message`The name of the program in the cluster, which is also its application id. The file's name without its ending unless set.`,
+      message`The name of the program in the cluster, which is also its application id. Default: the file name without its extension.`,
   })),
   ...programFlags,
 };
@@ -20,9 +20,9 @@ export const deployCommand = defineCommand({
   options: flags,
   sharedOptions: connectionFlags,
   description:
-    message`Gives a TypeScript file that declares streams to the cluster, with all that it imports. The brokers run it, and share the work. Deploying it again replaces it.`,
+    message`Deploys a TypeScript stream program and its imports to the cluster. The brokers run it and share the work. Deploying it again replaces it.`,
   examples: [
-    ["sluice stream deploy orders.ts", "Have the cluster run orders.ts"],
+    ["sluice stream deploy orders.ts", "Run orders.ts on the cluster"],
     ["sluice stream deploy orders.ts --name orders-eu", "Run it under another name"],
   ],
   run: async (options, context) => await (await import("./deploy.ts")).deployProgram(options, context),

@@ -36,7 +36,7 @@ function instanceOptionsOf(options: StartOptions): InstanceOptions {
     throw new UsageError(`start: unknown guarantee "${guarantee}"; expected exactly-once or at-least-once`);
   }
   if (standbyReplicas !== undefined && !(Number.isInteger(standbyReplicas) && standbyReplicas >= 0)) {
-    throw new UsageError(`start: standbyReplicas is ${standbyReplicas}; expected a whole number from 0 on`);
+    throw new UsageError(`start: standbyReplicas is ${standbyReplicas}; expected a non-negative integer`);
   }
   const ms = (name: keyof StartOptions) =>
     options[name] === undefined ? undefined : msOf(options[name] as Duration, name);

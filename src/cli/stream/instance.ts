@@ -24,7 +24,7 @@ export type InstanceOptions = ProgramOptions & ConnectionOptions & { readonly st
 export function checkedApplicationId(id: unknown, how: string): string {
   if (typeof id === "string" && isProgramName(id)) return id;
   throw new UsageError(
-    `"${id}" is no application id; wanted up to 100 letters, digits, ".", "_" and "-": ${how}`,
+    `invalid application id "${id}"; expected up to 100 letters, digits, ".", "_" and "-": ${how}`,
   );
 }
 
@@ -96,7 +96,7 @@ async function stateDirectoryOf(
   const { platform, process } = context;
   const inMemory = (reason: string) => {
     logger.warn(
-      `stores are in memory, up to ${stateBytes} bytes, and are read from the cluster at each start`,
+      `stores are in memory, up to ${stateBytes} bytes, and are restored from the cluster at each start`,
       { reason },
     );
     return null;
@@ -105,7 +105,7 @@ async function stateDirectoryOf(
   if (openDatabase === null) return inMemory(`${process.runtime} has no node:sqlite`);
   const root = chosen ?? defaultStateDir(context);
   if (root === null) {
-    return inMemory("there is no home directory; --state-dir DIRECTORY names a place for them");
+    return inMemory("there is no home directory; set a directory with --state-dir DIRECTORY");
   }
   try {
     return StateDirectory.take(process.absolutePath(root), applicationId, {
@@ -118,7 +118,7 @@ async function stateDirectoryOf(
     if (chosen !== undefined) {
       throw new UsageError(`the state directory "${chosen}" cannot be used: ${error.message}`);
     }
-    return inMemory(`${error.message}; --state-dir DIRECTORY names another place for them`);
+    return inMemory(`${error.message}; set another directory with --state-dir DIRECTORY`);
   }
 }
 

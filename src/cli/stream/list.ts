@@ -10,9 +10,9 @@ import { resultFlags } from "../connect.ts";
 export const listCommand = defineCommand({
   sharedOptions: resultFlags,
   description:
-    message`Lists the programs that are deployed to a cluster: whether each runs, is paused or fails, and why, and who deployed it.`,
+    message`Lists the deployed programs of a cluster: their status (running, paused or failing, with the reason) and who deployed them.`,
   examples: [
-    ["sluice stream list", "What programs there are"],
+    ["sluice stream list", "List all programs"],
     ["sluice stream list -o json", "The same with the tasks that each broker runs"],
   ],
   async run(options, context) {

@@ -57,7 +57,7 @@ export async function loadProgram(file: string, context: CliContext, code = file
     ]);
   }
   if (program.nodes.length > 0) return program;
-  throw new UsageError(`"${file}" declares no stream; wanted a file that calls stream() of "${LIBRARY}"`);
+  throw new UsageError(`"${file}" declares no stream; expected a file that calls stream() of "${LIBRARY}"`);
 }
 
 /**

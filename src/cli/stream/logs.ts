@@ -16,18 +16,18 @@ export const logsCommand = defineCommand({
     name: argument(string({ metavar: "PROGRAM" })),
     last: withDefault(
       option("-n", "--last", integer({ metavar: "N", min: 0 }), {
-        description: message`How many lines to print of those that are there (100 unless set).`,
+        description: message`The number of existing lines to print (default: 100).`,
       }),
       100,
     ),
-    follow: toggle(["-f", "--follow"], message`Go on with new lines until Ctrl-C.`),
+    follow: toggle(["-f", "--follow"], message`Keep printing new lines until Ctrl-C.`),
   },
   sharedOptions: connectionFlags,
   description:
-    message`Prints what a deployed program has written to standard output and standard error, and why it has ended, on all brokers.`,
+    message`Prints the standard output, standard error and exit reasons of a deployed program, from all brokers.`,
   examples: [
     ["sluice stream logs orders", "The last 100 lines"],
-    ["sluice stream logs orders -n 0 --follow", "Only what comes from now on"],
+    ["sluice stream logs orders -n 0 --follow", "Only new output"],
   ],
   async run(options, context) {
     const { name, last, follow } = options;
@@ -43,7 +43,10 @@ export const logsCommand = defineCommand({
         return lines.length;
       };
       if (await printLines(last) === 0 && last > 0) {
-        await complain(context, `there is no line of "${name}"; "sluice stream list" shows what is deployed`);
+        await complain(
+          context,
+          `no logs found for "${name}"; "sluice stream list" shows the deployed programs`,
+        );
       }
       if (!follow) return;
       const interrupts = listenForInterrupts(context);

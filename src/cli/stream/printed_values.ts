@@ -45,7 +45,7 @@ export class PrintedValues {
     if (named && schema && isDecodedAs(found.json, () => schema.decode(named.data))) {
       return encodeUtf8(jsonOf(decodeValue(schema, named.data)));
     }
-    await this.#warn("the registry has no schema that gives this JSON");
+    await this.#warn("no schema in the registry matches this JSON");
     return encodeUtf8(found.json);
   }
 
@@ -68,10 +68,8 @@ export class PrintedValues {
     this.#hasWarned = true;
     await sayLine(
       this.#context,
-      `digits in quotes stay text here, although for 64-bit integers of Protobuf "sluice stream run" gives numbers: ${
-        reason.split("\n")[0]
-      }; ` +
-        "--bootstrap or --registry says where the schemas are",
+      'quoted digits stay strings here, but "sluice stream run" reads 64-bit Protobuf integers as ' +
+        `numbers: ${reason.split("\n")[0]}; use --bootstrap or --registry to load the schemas`,
     );
   }
 }

@@ -23,24 +23,24 @@ export const queryCommand = defineCommand({
     })),
     until: optional(option("--until", time, {
       description:
-        message`Only windows that start at this time or earlier; for a store with a history, the time to look at.`,
+        message`Only windows that start at this time or earlier; for a store with a history, the point in time to query.`,
     })),
     limit: withDefault(
       option("-n", "--limit", integer({ metavar: "N", min: 1, max: MAX_QUERY_ROWS - 1 }), {
-        description: message`The most rows to print (100 unless set).`,
+        description: message`The maximum number of rows to print (default: 100).`,
       }),
       100,
     ),
     wait: withDefault(
       option("--wait", duration, {
-        description: message`How long to wait for all instances (10s unless set).`,
+        description: message`How long to wait for all instances (default: 10s).`,
       }),
       10_000,
     ),
   },
   sharedOptions: resultFlags,
   description:
-    message`Prints committed rows of a store of a running application, each with the instance that has it. Keys that are not text are given as JSON. Ends with 1 when the key is not there.`,
+    message`Prints committed rows of a store of a running application, each with the instance that has it. Pass non-string keys as JSON. Exits with 1 when the key is not found.`,
   examples: [
     ["sluice stream query words counts tea", "The row of one key"],
     ["sluice stream query words counts --from a --to c -o json", "A range of keys"],

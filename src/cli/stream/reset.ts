@@ -25,10 +25,10 @@ export const resetCommand = defineCommand({
   },
   sharedOptions: connectionFlags,
   description:
-    message`Deletes the state of a stopped application: its positions, its internal topics, and its stores on this machine. Its next start reads all input again and writes all results again. This cannot be undone.`,
+    message`Deletes the state of a stopped application: its committed offsets, its internal topics, and its stores on this machine. Its next start reads all input again and writes all results again. This cannot be undone.`,
   examples: [
-    ["sluice stream reset orders --dry-run", "What the application has"],
-    ["sluice stream reset orders", "Begin from the start"],
+    ["sluice stream reset orders --dry-run", "Show what would be deleted"],
+    ["sluice stream reset orders", "Reprocess all input"],
   ],
   async run(options, context) {
     const id = checkedApplicationId(options.application, "APPLICATION");

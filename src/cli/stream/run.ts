@@ -83,7 +83,8 @@ async function runProgram(
 function adviceFor(error: unknown): string[] {
   if (error instanceof DatabaseError) {
     return [
-      "--state-dir DIRECTORY names another place for the stores, which are then read from the cluster once.",
+      "Set another directory for the stores with --state-dir DIRECTORY; they are then restored from the " +
+      "cluster once.",
     ];
   }
   if (!(error instanceof RecordFailure)) return [];
@@ -93,6 +94,7 @@ function adviceFor(error: unknown): string[] {
         `Values are JSON unless the program says otherwise, as in stream("lines", { value: "text" }) or "schema".`,
       ]
       : []),
-    "--dead-letter-topic TOPIC puts records that fail there, and goes on: they are then missing in the results.",
+    "Use --dead-letter-topic TOPIC to send failed records there and continue; the results will not " +
+    "include them.",
   ];
 }

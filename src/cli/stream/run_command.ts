@@ -18,12 +18,12 @@ import { parseUrl } from "../shared/schemas/registry_url.ts";
 
 export const idleTimeoutFlag = optional(option("--idle-timeout", duration, {
   description:
-    message`After so long without a record, the time of windows follows the clock, so that they close. Records that come later may then be late.`,
+    message`After this idle time, window time advances with the clock so that windows close. Records that arrive afterwards may be late.`,
 }));
 
 export const stateDirFlag = optional(option("--state-dir", string({ metavar: "DIRECTORY" }), {
   description:
-    message`Where stores are on disk. Otherwise SLUICE_STATE_DIR, or ~/.local/state/sluice/streams.`,
+    message`The directory of the state stores. Default: SLUICE_STATE_DIR, or ~/.local/state/sluice/streams.`,
 }));
 
 /** How a program runs, here or deployed. */
@@ -31,35 +31,36 @@ export const programFlags = {
   guarantee: optional(
     option("--guarantee", choice(["exactly-once", "at-least-once"], { metavar: "GUARANTEE" }), {
       description:
-        message`Whether a record counts exactly-once (the default) or at-least-once, which writes without transactions.`,
+        message`The processing guarantee: exactly-once (the default), or at-least-once, which writes without transactions.`,
     }),
   ),
   deadLetterTopic: optional(option("--dead-letter-topic", string({ metavar: "TOPIC" }), {
     description:
-      message`Where records go that cannot be parsed or for which the program throws, with the reason in headers. Without it the first one ends the program.`,
+      message`The topic for records that cannot be parsed or make the program throw, with the reason in headers. Without it, the first such record stops the program.`,
   })),
   lateTopic: optional(option("--late-topic", string({ metavar: "TOPIC" }), {
     description:
-      message`Where records go that come too late for a window, a join or a history. They are dropped and counted otherwise.`,
+      message`The topic for records that arrive too late for a window, a join or a history. Without it, they are dropped and counted.`,
   })),
   idleTimeout: idleTimeoutFlag,
   acceptStateChanges: toggle(
     "--accept-state-changes",
-    message`Start although stores would lose their state or get that of another operator. Results may then be wrong.`,
+    message`Start even if stores would lose their state or get the state of another operator. Results may then be wrong.`,
   ),
   commitInterval: optional(option("--commit-interval", duration, {
-    description: message`How often results become visible (100ms unless set).`,
+    description: message`How often results become visible (default: 100ms).`,
   })),
   sessionTimeout: optional(option("--session-timeout", duration, {
-    description: message`After how much silence of this instance others take over its work (10s unless set).`,
+    description:
+      message`The session timeout, after which other instances take over the tasks of this one (default: 10s).`,
   })),
   standbyReplicas: optional(option("--standby-replicas", integer({ metavar: "N", min: 0 }), {
     description:
-      message`How many other instances keep a copy of each store, so that they can take its task over at once (0 unless set). Give all instances the same number.`,
+      message`How many other instances keep a copy of each store, so that they can take its task over at once (default: 0). Give all instances the same number.`,
   })),
   registry: optional(option("--registry", valueOf("URL", parseUrl), {
     description:
-      message`The schema registry of records that have schemas. Otherwise that of SLUICE_REGISTRY, or that of the cluster.`,
+      message`The URL of the schema registry. Default: SLUICE_REGISTRY, or the cluster's own registry.`,
   })),
 };
 
@@ -69,7 +70,7 @@ const flags = {
   file: argument(string({ metavar: "FILE" })),
   applicationId: optional(option("--application-id", string({ metavar: "NAME" }), {
     description:
-      message`The name that all instances share: of their group, and in the names of internal topics. The file's name without its ending unless set.`,
+      message`The application id that all instances share. It names their group and internal topics. Default: the file name without its extension.`,
   })),
   stateDir: stateDirFlag,
   ...programFlags,
@@ -81,10 +82,13 @@ export const runCommand = defineCommand({
   options: flags,
   sharedOptions: connectionFlags,
   description:
-    message`Runs a TypeScript file that declares streams of "sluice/stream". Start it on several machines to share the work. Ctrl-C ends it; the next start goes on where it was.`,
+    message`Runs a TypeScript file that declares streams of "sluice/stream". Start it on several machines to share the work. Ctrl-C stops it; the next start resumes from there.`,
   examples: [
-    ["sluice stream run orders.ts", "Run orders.ts beside the broker on this machine"],
-    ["sluice stream run orders.ts --dead-letter-topic failed-orders", "Keep records that fail, and go on"],
+    ["sluice stream run orders.ts", "Run orders.ts against the local broker"],
+    [
+      "sluice stream run orders.ts --dead-letter-topic failed-orders",
+      "Keep failed records in a topic and continue",
+    ],
   ],
   run: async (options, context) => await (await import("./run.ts")).runStreams(options, context),
 });

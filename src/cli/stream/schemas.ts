@@ -20,7 +20,7 @@ export function registryOf(
   const schemas = openSchemasLater(cluster, options, context);
   const orOutage = (error: unknown): never => {
     if (!isRetriable(error)) throw error;
-    throw new RegistryOutage(`the schema registry does not answer: ${messageOf(error)}`);
+    throw new RegistryOutage(`the schema registry does not respond: ${messageOf(error)}`);
   };
   return {
     find: (name, topic) => schemas.find(name, { topic, part: "value" }).then(parsed, orOutage),

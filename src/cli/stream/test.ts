@@ -27,12 +27,11 @@ const flags = {
     description: message`Read the records of a file instead of standard input.`,
   })),
   topic: optional(option("--topic", string({ metavar: "TOPIC" }), {
-    description:
-      message`The topic of records that name none. It may be left out when the program reads only one.`,
+    description: message`The topic for records that have none. Optional if the program reads only one topic.`,
   })),
   advance: withDefault(
     option("--advance", duration, {
-      description: message`How far the clock goes on after the last record, for timers that wait.`,
+      description: message`How far to advance the clock after the last record, so that pending timers fire.`,
     }),
     0,
   ),
@@ -40,8 +39,7 @@ const flags = {
   registry: programFlags.registry,
   format: withDefault(
     option("--format", template, {
-      description:
-        message`What to print of each record, as for sluice consume: json, or a text such as %k: %v.`,
+      description: message`The output format, as for sluice consume: json, or a template such as %k: %v.`,
     }),
     "json",
   ),
@@ -53,12 +51,12 @@ export const testCommand = defineCommand({
   options: flags,
   sharedOptions: connectionFlags,
   description:
-    message`Runs a program over records, one JSON object a line as sluice consume --format json prints them, and prints what it writes to topics. No broker is needed, except for the schemas of printed Protobuf records. The clock shows the time of the newest record. Ends with 1 when the program fails for a record.`,
+    message`Runs a program over records, one JSON object per line as sluice consume --format json prints them, and prints what it writes to topics. No broker is needed, except for the schemas of printed Protobuf records. The clock follows the timestamp of the newest record. Exits with 1 when the program fails on a record.`,
   examples: [
-    ["sluice stream test app.ts --input orders.jsonl", "What the program makes of these records"],
+    ["sluice stream test app.ts --input orders.jsonl", "Run the program on records from a file"],
     [
       "sluice consume orders --format json --exit | sluice stream test app.ts",
-      "What it would make of the records of a topic",
+      "Run it on the records of a topic",
     ],
   ],
   run: async (options, context) => {
@@ -97,8 +95,8 @@ function topicFinder(topology: Topology, otherwise: string | undefined): (line: 
       ? named
       : otherwise ?? (topics.length === 1 && patterns.length === 0 ? topics[0] : undefined);
     if (topic !== undefined && isRead(topic)) return topic;
-    const found = topic === undefined ? "the record names no topic" : `the program does not read "${topic}"`;
-    throw new UsageError(`${found}; wanted ${[...topics, ...patterns].join(" or ")}`);
+    const found = topic === undefined ? "the record has no topic" : `the program does not read "${topic}"`;
+    throw new UsageError(`${found}; expected ${[...topics, ...patterns].join(" or ")}`);
   };
 }
 

@@ -18,14 +18,17 @@ export const alterCommand = defineCommand({
     })),
     configs: configFlag(message`Set a config, such as retention.ms=7d. May be repeated.`),
     deleteConfigs: multiple(option("-d", "--delete-config", deletedConfig, {
-      description: message`Give a config its default again. May be repeated.`,
+      description: message`Reset a config to its default. May be repeated.`,
     })),
   },
   sharedOptions: connectionFlagsOfTopics,
-  description: message`Changes the configs of a topic or gives it more partitions.`,
+  description: message`Changes the configs of a topic or adds partitions.`,
   examples: [
-    ["sluice topic alter orders -c retention.ms=1h", "Keep an hour"],
-    ["sluice topic alter orders -d retention.ms --partitions 12", "The default again, and twelve partitions"],
+    ["sluice topic alter orders -c retention.ms=1h", "Keep records for an hour"],
+    [
+      "sluice topic alter orders -d retention.ms --partitions 12",
+      "Reset a config and grow to twelve partitions",
+    ],
   ],
   async run(options, context) {
     const { name, partitions } = options;

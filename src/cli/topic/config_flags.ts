@@ -18,7 +18,7 @@ const configOrFile = valueOf("KEY=VALUE", parseConfigOrFile);
 
 export const configFlag = (description: Message) =>
   multiple(option("-c", "--config", configOrFile, {
-    description: message`${description} In its place may be a file of client configs, as in other commands.`,
+    description: message`${description} Also accepts a file of client configs, as in other commands.`,
   }));
 
 export const deletedConfig = valueOf("KEY", (text) => configName(text, topicTable));
@@ -31,7 +31,7 @@ export function splitConfigs<O extends ConnectionOptions & { readonly configs: r
   const files = options.configs.flatMap((one) => "file" in one ? [one.file] : []);
   const [clientConfig = options.clientConfig] = files;
   if (files.length + (options.clientConfig === undefined ? 0 : 1) > 1) {
-    throw new UsageError(`"${files.at(-1)}" is a second file of client configs; wanted only one`);
+    throw new UsageError(`"${files.at(-1)}" is a second file of client configs; expected only one`);
   }
   return { configs, connection: { ...options, clientConfig } };
 }

@@ -16,23 +16,23 @@ export const createCommand = defineCommand({
     names: topicNames,
     partitions: withDefault(
       option("-p", "--partitions", integer({ metavar: "N", min: 1 }), {
-        description: message`How many partitions (what num.partitions of the broker says unless set).`,
+        description: message`The number of partitions (default: the broker's num.partitions).`,
       }),
       -1,
     ),
     replicationFactor: withDefault(
       option("-r", "--replication-factor", integer({ metavar: "N", min: 1 }), {
         description:
-          message`How many replicas of each partition (what default.replication.factor of the broker says unless set).`,
+          message`The number of replicas per partition (default: the broker's default.replication.factor).`,
       }),
       -1,
     ),
     configs: configFlag(message`A config of the topic, such as retention.ms=7d. May be repeated.`),
     ifNotExists: toggle("--if-not-exists", message`Skip topics that already exist.`),
-    validateOnly: toggle("--validate-only", message`Only say whether the topics could be created.`),
+    validateOnly: toggle("--validate-only", message`Only check whether the topics could be created.`),
   },
   sharedOptions: { ...connectionFlagsOfTopics, ...outputFlags },
-  description: message`Creates topics. What is not set is as the broker's configs say.`,
+  description: message`Creates topics. Unset options use the broker's defaults.`,
   examples: [
     ["sluice topic create orders", "A topic with the broker's defaults"],
     ["sluice topic create orders payments -p 6 -c cleanup.policy=compact", "Two compacted topics"],

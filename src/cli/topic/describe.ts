@@ -14,10 +14,10 @@ import { printStorage, storageJson, storageOfTopics } from "./storage.ts";
 
 const flags = {
   names: topicNames,
-  allConfigs: toggle("--all-configs", message`Also show configs that have their default.`),
+  allConfigs: toggle("--all-configs", message`Also show configs that have their default value.`),
   storage: toggle(
     "--storage",
-    message`Show each replica on the disk of its broker instead: size, segments, offsets, and how much of it compaction has still to do.`,
+    message`Show the storage of each replica instead: size, segments, offsets, and the bytes not yet compacted.`,
   ),
 };
 
@@ -27,10 +27,10 @@ export const describeCommand = defineCommand({
   options: flags,
   sharedOptions: resultFlags,
   description:
-    message`Shows the partitions of topics: where they are, which offsets they hold, how large they are. On a terminal and in JSON also the configs that are set.`,
+    message`Shows the partitions of topics with their replicas, offsets and sizes. On a terminal and in JSON, also shows the configs that are set.`,
   examples: [
     ["sluice topic describe orders", "Everything about a topic"],
-    ["sluice topic describe orders --storage", "How its replicas lie on the disks"],
+    ["sluice topic describe orders --storage", "The storage of its replicas"],
     ["sluice topic describe orders -o json | jq '.[0].configs'", "Only its configs"],
   ],
   async run(options, context) {
@@ -129,6 +129,6 @@ async function printFailures({ partitions }: TopicDescription, context: CliConte
   const failing = partitions.filter(({ remote }) => (remote?.failure ?? null) !== null);
   for (const [failure, of] of Map.groupBy(failing, ({ remote }) => remote!.failure!)) {
     const indexes = of.map(({ partition }) => partition).join(", ");
-    await print(context, `\nRemote storage fails for partition ${indexes}: ${failure}\n`);
+    await print(context, `\nRemote storage is failing for partition ${indexes}: ${failure}\n`);
   }
 }

@@ -12,9 +12,9 @@ export const listCommand = defineCommand({
   },
   sharedOptions: resultFlags,
   description:
-    message`Lists the topics of a cluster with their partitions, the replicas of each, and how many partitions miss a replica.`,
+    message`Lists the topics of a cluster with their partition count, replication factor and number of under-replicated partitions.`,
   examples: [
-    ["sluice topic list", "What is there"],
+    ["sluice topic list", "List all topics"],
     ["sluice topic list | cut -f1", "Only the names"],
     ["sluice topic list -o json | jq '.[] | select(.leaderless > 0)'", "Topics that cannot be written"],
   ],

@@ -12,7 +12,7 @@ export const trimCommand = defineCommand({
     name: argument(string({ metavar: "TOPIC" })),
     before: option("--before", position, {
       description:
-        message`The position: an offset, end for everything, -N to keep the last N records of each partition, or a time, in UTC unless it names a zone.`,
+        message`The position: an offset, end for everything, -N to keep the last N records of each partition, or a time, in UTC unless it has a time zone.`,
     }),
     partitions: multiple(option("--partition", integer({ metavar: "N", min: 0 }), {
       description: message`Only this partition. May be repeated.`,
@@ -23,7 +23,7 @@ export const trimCommand = defineCommand({
     message`Removes the records of a topic before a position. The topic and its offsets stay. This cannot be undone.`,
   examples: [
     ["sluice topic trim orders --before end", "Empty a topic"],
-    ["sluice topic trim orders --before -7d", "Only the last week stays"],
+    ["sluice topic trim orders --before -7d", "Keep only the last week"],
     ["sluice topic trim orders --before 1000 --partition 0", "Up to an offset of one partition"],
   ],
   async run(options, context) {

@@ -20,13 +20,13 @@ export const abortCommand = defineCommand({
   description:
     message`Aborts the open transactions of transactional ids. Their producers are fenced and must start again.`,
   examples: [
-    ["sluice transaction abort payments-1", "End what a producer left open when it went away"],
-    ["sluice transaction abort --hanging", "End what nobody else will"],
+    ["sluice transaction abort payments-1", "Abort the transaction of a producer that is gone"],
+    ["sluice transaction abort --hanging", "Abort all hanging transactions"],
   ],
   async run(options, context) {
     const { names, hanging } = options;
     if (hanging === (names.length > 0)) {
-      throw new UsageError("wanted either transactional ids or --hanging");
+      throw new UsageError("expected either transactional ids or --hanging");
     }
     const refusals = await withCluster(
       options,

@@ -16,14 +16,17 @@ type Described = OutputOf<typeof describeTransaction>;
 
 export const describeCommand = defineCommand({
   options: {
-    names: someArguments(string({ metavar: "TRANSACTION" }), message`Wanted at least one transactional id.`),
+    names: someArguments(
+      string({ metavar: "TRANSACTION" }),
+      message`Expected at least one transactional id.`,
+    ),
   },
   sharedOptions: resultFlags,
   description:
     message`Shows the last transaction of transactional ids: its state, how long it has been open, and the partitions that it is still open in.`,
   examples: [
-    ["sluice transaction describe payments-1", "What a producer is doing"],
-    ["sluice transaction describe a b -o json", "Two of them, for a program"],
+    ["sluice transaction describe payments-1", "Show the transaction of a producer"],
+    ["sluice transaction describe a b -o json", "Two transactions, as JSON"],
   ],
   async run(options, context) {
     const known: Described[] = [];

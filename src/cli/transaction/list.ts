@@ -19,25 +19,24 @@ export const listCommand = defineCommand({
       }),
     ),
     openFor: optional(option("--open-for", duration, {
-      description:
-        message`Only those whose transaction began longer ago than this; without --state, only open ones.`,
+      description: message`Only transactions older than this; without --state, only open ones.`,
     })),
     hanging: toggle(
       "--hanging",
-      message`List hanging transactions: open in a partition but unknown to their coordinator, so that consumers of committed records wait for ever.`,
+      message`List hanging transactions: open in a partition but unknown to their coordinator, which blocks read_committed consumers forever.`,
     ),
   },
   sharedOptions: resultFlags,
   description:
     message`Lists the transactional ids of a cluster, with the state of the last transaction of each.`,
   examples: [
-    ["sluice transaction list", "What transactional ids there are"],
-    ["sluice transaction list --open-for 5m", "Transactions that take long"],
-    ["sluice transaction list --hanging", "What keeps consumers waiting although nobody will end it"],
+    ["sluice transaction list", "List all transactional ids"],
+    ["sluice transaction list --open-for 5m", "Long-running transactions"],
+    ["sluice transaction list --hanging", "Hanging transactions that block consumers"],
   ],
   async run(options, context) {
     if (options.hanging && (options.states.length > 0 || options.openFor !== undefined)) {
-      throw new UsageError("--hanging lists partitions; --state and --open-for choose transactional ids");
+      throw new UsageError("--hanging cannot be used with --state or --open-for");
     }
     await withCluster(options, context, async (cluster) => {
       if (options.hanging) return await printHanging(cluster, context);

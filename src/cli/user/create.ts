@@ -8,10 +8,9 @@ import { givePassword, passwordFlags } from "./flags.ts";
 export const createCommand = defineCommand({
   options: passwordFlags,
   sharedOptions: connectionFlags,
-  description:
-    message`Makes a user who may log in with a password, at every listener that asks for one and over HTTP.`,
+  description: message`Creates a user who can log in with a password, on every SASL listener and over HTTP.`,
   examples: [
-    ["sluice user create alice", "Asks for the password"],
+    ["sluice user create alice", "Prompts for the password"],
     ["sluice user create app --new-password-file /run/secrets/app", "In a script"],
   ],
   run: (options, context) => givePassword(options, context, "new"),

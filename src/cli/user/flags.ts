@@ -15,12 +15,12 @@ export const passwordFlags = {
   name: userName,
   newPasswordFile: optional(option("--new-password-file", string({ metavar: "FILE" }), {
     description:
-      message`Take the user's password from the first line of a file; - is standard input. Otherwise that of SLUICE_NEW_PASSWORD, or what is typed.`,
+      message`Read the user's password from the first line of a file; - is standard input. Default: SLUICE_NEW_PASSWORD, or a prompt.`,
   })),
   iterations: withDefault(
     option("--iterations", integer({ metavar: "N", min: MIN_ITERATIONS, max: MAX_ITERATIONS }), {
       description:
-        message`SCRAM iterations (4096 unless set): more make it slower to guess a password from stolen metadata, and to log in.`,
+        message`SCRAM iterations (default: 4096). More iterations slow down both password guessing and logins.`,
     }),
     DEFAULT_ITERATIONS,
   ),

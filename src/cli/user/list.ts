@@ -9,7 +9,7 @@ import { printResult } from "../output.ts";
 export const listCommand = defineCommand({
   sharedOptions: resultFlags,
   description: message`Lists the users who log in with a password, and their mechanisms.`,
-  examples: [["sluice user list", "Who there is"]],
+  examples: [["sluice user list", "List all users"]],
   async run(options, context) {
     const { users } = await withCluster(options, context, (cluster) => listUsers.run(cluster, {}));
     await printResult(context, users, {

@@ -9,7 +9,7 @@ export const passwordCommand = defineCommand({
   options: passwordFlags,
   sharedOptions: connectionFlags,
   description:
-    message`Sets another password. Connections that are open stay open; new ones need the new password.`,
-  examples: [["sluice user password alice", "Asks for the new password"]],
+    message`Changes the password of a user. Open connections stay open; new ones need the new password.`,
+  examples: [["sluice user password alice", "Prompts for the new password"]],
   run: (options, context) => givePassword(options, context, "existing"),
 });

@@ -38,7 +38,9 @@ function refusal(
   { errorCode, errorMessage }: { readonly errorCode: number; readonly errorMessage: string | null },
 ): BrokerError {
   const hasAuthorizer = errorCode !== ErrorCode.SECURITY_DISABLED;
-  const reason = hasAuthorizer ? errorMessage : "the cluster has no authorizer; wanted authorizer.class.name";
+  const reason = hasAuthorizer
+    ? errorMessage
+    : "the cluster has no authorizer; set authorizer.class.name on the brokers";
   return new BrokerError(action, errorCode, reason);
 }
 

@@ -127,7 +127,10 @@ export async function describeLogDirs(
       });
     } catch (error) {
       if (!isConnectionError(error)) throw error;
-      cluster.options.logger.debug("a broker did not answer", { broker: brokerId, reason: messageOf(error) });
+      cluster.options.logger.debug("a broker did not respond", {
+        broker: brokerId,
+        reason: messageOf(error),
+      });
       return [];
     }
   }));

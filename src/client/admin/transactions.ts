@@ -196,5 +196,5 @@ export async function abortHanging(cluster: Cluster, hanging: HangingTransaction
     }],
   });
   const errorCode = markers[0]?.topics[0]?.partitions[0]?.errorCode ?? ErrorCode.UNKNOWN_SERVER_ERROR;
-  mustSucceed(`abort what hangs in ${topic}-${partition}`, { errorCode });
+  mustSucceed(`abort the hanging transaction in ${topic}-${partition}`, { errorCode });
 }

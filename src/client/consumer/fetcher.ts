@@ -227,7 +227,7 @@ export class Fetcher {
       endOffset: isCommitted ? answer.lastStableOffset : answer.highWatermark,
       abortedTransactions: isCommitted ? answer.abortedTransactions ?? [] : null,
     });
-    if (records.isEmpty) throw new DecodeError(`read ${keyOf(reading)}: an answer without a whole batch`);
+    if (records.isEmpty) throw new DecodeError(`read ${keyOf(reading)}: the response has no complete batch`);
     reading.offset = records.nextOffset;
     reading.fetchedEpoch = records.leaderEpoch;
     // Partitions with records move to the end, because a full response may leave out the last ones.
@@ -241,7 +241,7 @@ export class Fetcher {
   #onRefusal(reading: Reading, { errorCode }: PartitionAnswer, stale: Reading[]): void {
     const refusal = new BrokerError(`fetch ${keyOf(reading)}`, errorCode);
     if (!refusal.retriable) throw refusal;
-    this.#cluster.options.logger.debug("a fetch was refused", { reason: refusal.message });
+    this.#cluster.options.logger.debug("a fetch request was rejected", { reason: refusal.message });
     reading.retries.postpone();
     reading.leaderId = -1;
     stale.push(reading);

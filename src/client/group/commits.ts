@@ -71,7 +71,7 @@ export class Commits {
     const { memberId, generationId } = membership;
     // The coordinator takes such a commit for one of an administrator, and may accept it.
     if (generationId === NO_GENERATION) {
-      const why = "the consumer is not in the group, so others may read its partitions";
+      const why = "the consumer is no longer in the group, so its partitions may be reassigned";
       throw new BrokerError(`commit offsets for group "${groupId}"`, ErrorCode.UNKNOWN_MEMBER_ID, why);
     }
     const committer = { groupId, memberId, generationId, groupInstanceId };
@@ -90,8 +90,8 @@ export class Commits {
   #onRefusal(error: unknown): void {
     const { logger } = this.#parts.cluster.options;
     const isRebalancing = error instanceof BrokerError && error.code === ErrorCode.REBALANCE_IN_PROGRESS;
-    if (isRebalancing) logger.debug("could not commit", { reason: messageOf(error) });
-    else logger.warn("could not commit", { reason: messageOf(error) });
+    if (isRebalancing) logger.debug("failed to commit offsets", { reason: messageOf(error) });
+    else logger.warn("failed to commit offsets", { reason: messageOf(error) });
   }
 
   #nowMs(): number {

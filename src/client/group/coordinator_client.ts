@@ -101,7 +101,7 @@ export class CoordinatorClient {
         const passes = code === ErrorCode.COORDINATOR_LOAD_IN_PROGRESS || options.passing?.has(code);
         if (!moved.has(code) && !passes) return response;
         if (moved.has(code)) this.forget();
-        problem = new BrokerError(`ask the coordinator of ${this.#kind} "${this.#key}"`, code);
+        problem = new BrokerError(`send a request to the coordinator of ${this.#kind} "${this.#key}"`, code);
       } catch (error) {
         const mayPass = isConnectionError(error) || (error instanceof BrokerError && error.retriable);
         if (!mayPass || this.#closed || abandoned !== this.#abandoned[lane]) throw error;

@@ -156,7 +156,7 @@ export class GroupConsumer {
   /** Changes the subscription. Topics that are new are read from their start. */
   subscribe(topics: readonly string[]): void {
     this.#topics = topics;
-    this.rejoin("the member reads other topics");
+    this.rejoin("the subscription changed");
   }
 
   /** Makes the group assign its partitions anew. */
@@ -286,7 +286,7 @@ export class GroupConsumer {
     const isPatient = this.#hasJoined && this.#nowMs() - this.#failingSinceMs < outageTimeoutMs;
     if (!isRetriable(error) || !isPatient) throw error;
     this.#cluster.options.logger.warn("could not join the group", { reason: messageOf(error) });
-    this.#membership.requestRejoin("the coordinator did not answer");
+    this.#membership.requestRejoin("the coordinator did not respond");
     await this.#cluster.options.timers.sleep(REJOIN_BACKOFF_MS);
   }
 
@@ -312,12 +312,14 @@ export class GroupConsumer {
       await this.#commits.commitLast();
       await this.#revoke(revoked);
       // The next rebalance assigns them to their new owners (KIP-429).
-      this.#membership.requestRejoin("partitions were given up");
+      this.#membership.requestRejoin("partitions were revoked");
     }
     const added = minus(assigned, this.#owned);
     await this.#begin(flatten(added));
     this.#owned = assigned;
-    if (this.#toldNews < this.#news) this.#membership.requestRejoin("there was news while the member joined");
+    if (this.#toldNews < this.#news) {
+      this.#membership.requestRejoin("the metadata changed while the member was joining");
+    }
     await this.#listener.onAssigned?.(added);
   }
 

@@ -35,7 +35,7 @@ export class Leader {
         if (before !== count) return `topic "${topic}" has ${count} partitions instead of ${before}`;
       }
     } catch (error) {
-      this.#cluster.options.logger.debug("could not look for new partitions", { reason: messageOf(error) });
+      this.#cluster.options.logger.debug("failed to check for new partitions", { reason: messageOf(error) });
     }
     return null;
   }

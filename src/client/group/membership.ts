@@ -119,7 +119,9 @@ export class Membership {
 
   /** Makes the member join again at the next opportunity. */
   requestRejoin(reason: string): void {
-    if (this.#rejoinReason === null) this.#parts.cluster.options.logger.debug("will join again", { reason });
+    if (this.#rejoinReason === null) {
+      this.#parts.cluster.options.logger.debug("rejoining the group", { reason });
+    }
     this.#rejoinReason ??= reason;
     this.#parts.onAttention();
   }
@@ -144,21 +146,21 @@ export class Membership {
       // MEMBER_ID_REQUIRED is the normal response to the first attempt, so there is no back-off.
       if (response.errorCode !== ErrorCode.MEMBER_ID_REQUIRED) await retries.next();
     }
-    throw new NetworkError("closed", `join group "${this.#parts.options.groupId}": the member leaves`);
+    throw new NetworkError("closed", `join group "${this.#parts.options.groupId}": the member is leaving`);
   }
 
   /** Handles the error code of a request that this class did not send itself. */
   onErrorCode(code: number): void {
     switch (code) {
       case ErrorCode.REBALANCE_IN_PROGRESS:
-        return this.requestRejoin("the group rebalances");
+        return this.requestRejoin("the group is rebalancing");
       case ErrorCode.ILLEGAL_GENERATION:
         return this.#loseGeneration(code);
       case ErrorCode.UNKNOWN_MEMBER_ID:
         this.#memberId = "";
         return this.#loseGeneration(code);
       case ErrorCode.FENCED_INSTANCE_ID:
-        this.#fail(code, "another member has taken the group.instance.id of this one");
+        this.#fail(code, "fenced by another member with the same group.instance.id");
     }
   }
 
@@ -260,13 +262,12 @@ export class Membership {
     const { sessionTimeoutMs } = this.#parts.options;
     switch (code) {
       case ErrorCode.INCONSISTENT_GROUP_PROTOCOL:
-        return `the members of the group have none of its assignors in common: ${
-          this.#assignors.map(({ name }) => name).join(", ")
-        }`;
+        return "the group supports none of this member's assignors: " +
+          `${this.#assignors.map(({ name }) => name).join(", ")}`;
       case ErrorCode.INVALID_SESSION_TIMEOUT:
         return `the broker does not allow a session timeout of ${sessionTimeoutMs} ms`;
       case ErrorCode.GROUP_MAX_SIZE_REACHED:
-        return "the group has as many members as it may have";
+        return "the group has reached its maximum size";
       default:
         return null;
     }
@@ -320,7 +321,7 @@ export class Membership {
     } catch (error) {
       if (!(error instanceof DecodeError)) throw error;
       const { cluster, options } = this.#parts;
-      cluster.options.logger.warn("the group's leader sent an assignment that cannot be read", {
+      cluster.options.logger.warn("the group leader sent an invalid assignment", {
         groupId: options.groupId,
         reason: error.message,
       });
@@ -343,7 +344,7 @@ export class Membership {
     const { coordinator, options, isAlive, cluster } = this.#parts;
     const timer = this.#timer;
     if (!isAlive()) {
-      const told = this.#giveUp("not polled in time");
+      const told = this.#giveUp("poll timeout expired");
       this.#loseGeneration(ErrorCode.UNKNOWN_MEMBER_ID);
       return await told;
     }
@@ -362,7 +363,7 @@ export class Membership {
       if (errorCode !== ErrorCode.NONE && this.#rejoinReason === null) this.#fail(errorCode, null);
     } catch (error) {
       if (this.#timer !== timer) return;
-      cluster.options.logger.debug("no answer to a heartbeat", { groupId, reason: messageOf(error) });
+      cluster.options.logger.debug("no response to a heartbeat", { groupId, reason: messageOf(error) });
     }
     if (this.#generationId !== NO_GENERATION) this.#startHeartbeats();
   }
@@ -371,7 +372,7 @@ export class Membership {
     this.#losses++;
     this.#generationId = NO_GENERATION;
     this.#stopHeartbeats();
-    this.requestRejoin(`the coordinator answered ${errorInfo(code).name}`);
+    this.requestRejoin(`the coordinator responded with ${errorInfo(code).name}`);
   }
 
   #fail(code: number, detail: string | null): void {

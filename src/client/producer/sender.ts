@@ -247,7 +247,7 @@ export class Sender {
       batches.forEach((batch, index) => {
         const answer = answers === null ? unanswered : answers[index];
         if (answer) this.#onAnswer(batch, answer);
-        else this.#onRefusal(batch, new Error("the broker's answer leaves it out"), { retriable: true });
+        else this.#onRefusal(batch, new Error("missing from the broker's response"), { retriable: true });
       });
     } catch (error) {
       this.#onLostConnection(leader, batches, error);
@@ -355,7 +355,7 @@ export class Sender {
       const { lastError } = queue.waiting.first()!;
       const reason = lastError === null ? "no leader was found" : messageOf(lastError);
       const { deliveryTimeoutMs } = this.#options;
-      const action = `${queue.topic}-${queue.partition}: not stored within ${deliveryTimeoutMs} ms`;
+      const action = `${queue.topic}-${queue.partition}: delivery timed out after ${deliveryTimeoutMs} ms`;
       this.#failFirst(queue, new BrokerError(action, ErrorCode.REQUEST_TIMED_OUT, reason));
     }
   }

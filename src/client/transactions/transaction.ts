@@ -94,7 +94,7 @@ export class Transaction {
         passing: MISSING_TOPIC_ERRORS,
         version: LAST_VERSION.addPartitions,
       });
-      mustSucceed(`go on with transaction "${this.id}"`, { errorCode: reasonIn(response) });
+      mustSucceed(`continue transaction "${this.id}"`, { errorCode: reasonIn(response) });
       for (const place of places) this.#entered.add(keyOf(place));
     } catch (error) {
       this.failure ??= asError(error);

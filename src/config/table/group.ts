@@ -4,17 +4,18 @@ import { boolean, choice, int, INT_MAX, list, long, short } from "../definition.
 
 export const groupConfigs = {
   "group.coordinator.threads": int(
-    "How many threads run group coordinators; Sluice has one loop and takes the value as given.",
+    "How many threads run group coordinators; Sluice has one event loop and ignores the value.",
     4,
     { min: 1 },
   ),
   "group.coordinator.background.threads": int(
-    "How many threads compute assignments aside; Sluice has one loop and takes the value as given.",
+    "How many threads compute assignments in the background; Sluice has one event loop and ignores the " +
+      "value.",
     2,
     { min: 1 },
   ),
   "group.coordinator.append.linger.ms": int(
-    "How long the coordinator gathers records before it writes them; -1 lets it choose.",
+    "How long the coordinator batches records before it writes them; -1 is adaptive.",
     -1,
     { min: -1 },
   ),
@@ -23,7 +24,7 @@ export const groupConfigs = {
     1_048_588,
     { min: 524_288, update: "cluster-wide" },
   ),
-  "group.coordinator.rebalance.protocols": list("The group protocols that are on.", [
+  "group.coordinator.rebalance.protocols": list("The enabled group protocols.", [
     "classic",
     "consumer",
     "streams",
@@ -47,7 +48,7 @@ export const groupConfigs = {
   ),
   "group.max.size": int("How many members a classic group may have.", INT_MAX, { min: 1, acts: true }),
   "group.consumer.assignor.offload.enable": boolean(
-    "Whether assignments of consumer groups are computed beside the coordinator.",
+    "Whether assignments of consumer groups are computed in the background.",
     true,
     { internal: true, update: "cluster-wide" },
   ),
@@ -56,7 +57,7 @@ export const groupConfigs = {
     "range",
   ], { acts: true }),
   "group.consumer.assignment.interval.ms": int(
-    "The least time between two assignments of a consumer group.",
+    "The minimum time between two assignments of a consumer group.",
     1000,
     { min: 0, update: "cluster-wide", acts: true },
   ),
@@ -67,7 +68,7 @@ export const groupConfigs = {
     min: 0,
   }),
   "group.consumer.heartbeat.interval.ms": int(
-    "The heartbeat interval that consumer group members are given.",
+    "The heartbeat interval of consumer group members.",
     5000,
     { min: 1, acts: true },
   ),
@@ -78,7 +79,7 @@ export const groupConfigs = {
     min: 1,
   }),
   "group.consumer.session.timeout.ms": int(
-    "How long a consumer group member may be silent before it is removed.",
+    "The session timeout of consumer group members.",
     45_000,
     { min: 1, acts: true },
   ),
@@ -91,16 +92,16 @@ export const groupConfigs = {
     acts: true,
   }),
   "group.consumer.migration.policy": choice(
-    "Which ways a group may change between the classic and the consumer protocol while it runs.",
+    "The allowed directions for online migration of a group between the classic and the consumer protocol.",
     "bidirectional",
     { choices: ["disabled", "downgrade", "upgrade", "bidirectional"], anyCase: true, acts: true },
   ),
   "group.consumer.regex.refresh.interval.ms": int(
-    "How often subscriptions by pattern are matched with the topics again.",
+    "How often pattern subscriptions are refreshed.",
     600_000,
     { min: 10_000, internal: true, acts: true },
   ),
-  "offset.metadata.max.bytes": int("The longest text a client may store beside a committed offset.", 4096, {
+  "offset.metadata.max.bytes": int("The maximum size of the metadata stored with a committed offset.", 4096, {
     acts: true,
   }),
   "offsets.commit.timeout.ms": int("How long a commit waits for the replicas of its partition.", 5000, {
@@ -111,7 +112,7 @@ export const groupConfigs = {
     min: 1,
     unit: "bytes",
   }),
-  "offsets.retention.check.interval.ms": long("How often expired offsets are looked for.", 600_000, {
+  "offsets.retention.check.interval.ms": long("How often the broker checks for expired offsets.", 600_000, {
     min: 1,
     acts: true,
   }),
@@ -119,7 +120,10 @@ export const groupConfigs = {
     min: 1,
     acts: true,
   }),
-  "offsets.topic.compression.codec": int("The codec number of batches in __consumer_offsets; 0 is none.", 0),
+  "offsets.topic.compression.codec": int(
+    "The compression codec id of batches in __consumer_offsets; 0 is none.",
+    0,
+  ),
   "offsets.topic.num.partitions": int("How many partitions __consumer_offsets is created with.", 50, {
     min: 1,
     acts: true,
@@ -127,7 +131,7 @@ export const groupConfigs = {
   "offsets.topic.replication.factor": short("How many replicas __consumer_offsets is created with.", 3, {
     min: 1,
     acts: true,
-    differs: "No more than the live brokers; raised as brokers join.",
+    differs: "Capped at the number of live brokers, and raised as brokers join.",
   }),
   "offsets.topic.segment.bytes": int("The segment size of __consumer_offsets.", 104_857_600, {
     min: 1,

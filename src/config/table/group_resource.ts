@@ -10,21 +10,22 @@ export const groupResourceConfigs = {
   "consumer.heartbeat.interval.ms": follows("group.consumer.heartbeat.interval.ms"),
   "consumer.session.timeout.ms": follows("group.consumer.session.timeout.ms"),
   "errors.deadletterqueue.copy.record.enable": boolean(
-    "Whether a dead letter of the share group holds the record itself, not only where it was.",
+    "Whether a dead letter of the share group contains the record itself, not only its location.",
     false,
   ),
   "errors.deadletterqueue.topic.name": text(
-    "The topic for records that the share group gives up; empty for none.",
+    "The dead letter topic of the share group; empty for none.",
     "",
   ),
   "share.assignment.interval.ms": follows("group.share.assignment.interval.ms"),
   "share.assignor.offload.enable": follows("group.share.assignor.offload.enable"),
   "share.auto.offset.reset": text(
-    "Where a share group begins to read when it has no position: latest, earliest or by_duration:PnDTnHnMn.nS.",
+    "Where a share group begins to read when it has no stored offset: latest, earliest or " +
+      "by_duration:PnDTnHnMn.nS.",
     "latest",
     { rule: shareOffsetReset },
   ),
-  "share.delivery.count.limit": int("How many times a record is handed out before it is given up.", 5, {
+  "share.delivery.count.limit": int("The maximum number of delivery attempts for a record.", 5, {
     min: 2,
     broker: "group.share.delivery.count.limit",
   }),
@@ -40,11 +41,11 @@ export const groupResourceConfigs = {
     { min: 100, broker: "group.share.partition.max.record.locks" },
   ),
   "share.record.lock.duration.ms": int(
-    "How long a consumer may hold a record before it is handed out again.",
+    "How long a record stays locked for a consumer before it is delivered again.",
     30_000,
     { min: 1000, broker: "group.share.record.lock.duration.ms" },
   ),
-  "share.renew.acknowledge.enable": boolean("Whether a consumer may lengthen its hold on a record.", true),
+  "share.renew.acknowledge.enable": boolean("Whether a consumer may renew its lock on a record.", true),
   "share.session.timeout.ms": follows("group.share.session.timeout.ms"),
   "streams.acceptable.recovery.lag": follows("group.streams.acceptable.recovery.lag"),
   "streams.assignment.interval.ms": follows("group.streams.assignment.interval.ms"),

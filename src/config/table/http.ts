@@ -4,17 +4,20 @@ import { boolean, int, list, long } from "../definition.ts";
 
 export const httpConfigs = {
   "http.allow.remote": boolean(
-    "Whether the HTTP server may listen on an address that other machines reach without requiring a client certificate or a login.",
+    "Whether the HTTP server may listen on a non-loopback address without requiring a client certificate " +
+      "or a login.",
     false,
     { acts: true, own: true },
   ),
   "http.tls": boolean(
-    "Whether HTTP is served with TLS, with the keys and certificates of ssl.* or, where HTTP has its own, of listener.name.http.ssl.*.",
+    "Whether HTTP uses TLS. The keys and certificates come from listener.name.http.ssl.* if set, " +
+      "otherwise from ssl.*.",
     false,
     { acts: true, own: true },
   ),
   "http.allowed.hosts": list(
-    "Host names that requests over HTTP may have, besides localhost, addresses, and the names in advertised.listeners and http.listen. This protects from web pages that use DNS rebinding.",
+    "Allowed values of the HTTP Host header, besides localhost, IP addresses, and the names in " +
+      "advertised.listeners and http.listen. This protects against DNS rebinding.",
     [],
     { acts: true, own: true },
   ),
@@ -28,7 +31,7 @@ export const httpConfigs = {
     false,
     { acts: true, own: true },
   ),
-  "http.open": list("What is available without a login and permissions.", ["health"], {
+  "http.open": list("The endpoints that are available without a login or permissions.", ["health"], {
     choices: ["health", "metrics"],
     acts: true,
     own: true,
@@ -44,23 +47,25 @@ export const httpConfigs = {
     own: true,
     unit: "bytes",
   }),
-  "http.max.requests": int("How many HTTP requests run at the same time; more are refused.", 1_024, {
+  "http.max.requests": int("How many HTTP requests run at the same time; more are rejected.", 1_024, {
     min: 1,
     acts: true,
     own: true,
   }),
   "http.max.queued.bytes": long(
-    "How many bytes incoming HTTP bodies and unread responses may have together, not counting those up to 64 KiB; more are refused.",
+    "The total bytes allowed for incoming HTTP bodies and unread responses, not counting those up to 64 " +
+      "KiB. Requests over the limit are rejected.",
     134_217_728,
     { min: 65_536, acts: true, own: true },
   ),
   "metrics.max.partitions": int(
-    "How many partitions have metrics of their own, the busiest first; totals always include all.",
+    "The maximum number of partitions with their own metrics, busiest first. Totals always include all " +
+      "partitions.",
     2_000,
     { min: 0, acts: true, own: true },
   ),
   "metrics.max.group.partitions": int(
-    "How many pairs of a group and a partition have metrics of their own, those that lag most first.",
+    "The maximum number of group-partition pairs with their own metrics, largest lag first.",
     5_000,
     { min: 0, acts: true, own: true },
   ),

@@ -10,20 +10,20 @@ export const logConfigs = {
     kafkaDefault: "/tmp/kafka-logs",
     differs: "Kafka's default is a temporary directory, which a restart of the machine empties.",
   }),
-  "log.dirs": list("The directories that hold the partitions; when not set, the one of log.dir.", null, {
+  "log.dirs": list("The directories that hold the partitions. Default: log.dir.", null, {
     rule: noneEmpty,
     acts: true,
   }),
   "log.dir.failure.timeout.ms": long(
-    "How long a broker that cannot tell the controller about a failed directory keeps trying before it stops.",
+    "How long a broker keeps trying to report a failed directory to the controller before it stops.",
     30_000,
     { min: 1 },
   ),
-  "cordoned.log.dirs": list("Directories that take no new partitions; * means all.", [], {
+  "cordoned.log.dirs": list("Directories that get no new partitions; * means all.", [], {
     update: "per-broker",
     acts: true,
   }),
-  "log.segment.bytes": int("The size at which a segment ends and a new one begins.", 1_073_741_824, {
+  "log.segment.bytes": int("The size at which a new segment is rolled.", 1_073_741_824, {
     min: 1_048_576,
     update: "cluster-wide",
     acts: true,
@@ -33,22 +33,31 @@ export const logConfigs = {
     60_000,
     { min: 0, update: "cluster-wide", acts: true },
   ),
-  "log.roll.hours": int("The age at which a segment ends, in hours; used when log.roll.ms is not set.", 168, {
-    min: 1,
-    acts: true,
-  }),
-  "log.roll.ms": long("The age at which a segment ends even if it is not full.", null, {
-    min: 1,
-    update: "cluster-wide",
-    acts: true,
-  }),
+  "log.roll.hours": int(
+    "The age at which a new segment is rolled, in hours; used when log.roll.ms is not set.",
+    168,
+    {
+      min: 1,
+      acts: true,
+    },
+  ),
+  "log.roll.ms": long(
+    "The age at which a new segment is rolled, even if the current one is not full.",
+    null,
+    {
+      min: 1,
+      update: "cluster-wide",
+      acts: true,
+    },
+  ),
   "log.roll.jitter.hours": int(
-    "The most hours taken off log.roll.hours at random, so that partitions do not all roll at once; used when log.roll.jitter.ms is not set.",
+    "The maximum random jitter, in hours, subtracted from log.roll.hours, so that partitions do not all " +
+      "roll at once; used when log.roll.jitter.ms is not set.",
     0,
     { min: 0, acts: true },
   ),
   "log.roll.jitter.ms": long(
-    "The most time taken off log.roll.ms at random, so that partitions do not all roll at once.",
+    "The maximum random jitter subtracted from log.roll.ms, so that partitions do not all roll at once.",
     null,
     { min: 0, update: "cluster-wide", acts: true },
   ),
@@ -62,7 +71,7 @@ export const logConfigs = {
     null,
     { rule: someTime, acts: true },
   ),
-  "log.retention.ms": long("How long records are kept; -1 keeps them for ever.", null, {
+  "log.retention.ms": long("How long records are kept; -1 keeps them forever.", null, {
     rule: someTime,
     update: "cluster-wide",
     acts: true,
@@ -81,12 +90,12 @@ export const logConfigs = {
     ["delete"],
     { choices: ["compact", "delete"], update: "cluster-wide", acts: true },
   ),
-  "log.cleaner.enable": boolean("Whether compaction runs at all.", true, { acts: true }),
+  "log.cleaner.enable": boolean("Whether compaction is enabled.", true, { acts: true }),
   "log.cleaner.threads": int("How many compactions may run at the same time.", 1, {
     min: 0,
     update: "cluster-wide",
   }),
-  "log.cleaner.backoff.ms": long("How long the cleaner rests when there is nothing to clean.", 15_000, {
+  "log.cleaner.backoff.ms": long("How long the cleaner sleeps when there is nothing to clean.", 15_000, {
     min: 0,
     update: "cluster-wide",
     acts: true,
@@ -103,12 +112,13 @@ export const logConfigs = {
     acts: true,
   }),
   "log.cleaner.io.buffer.load.factor": double(
-    "How full the map of keys may get, as a fraction; fuller cleans more at once and collides more often.",
+    "The maximum load factor of the key map. A higher value cleans more at once, but causes more hash " +
+      "collisions.",
     0.9,
     { update: "cluster-wide", acts: true },
   ),
   "log.cleaner.io.max.bytes.per.second": double(
-    "The most bytes a second that compaction reads and writes.",
+    "The maximum bytes per second that compaction reads and writes.",
     DOUBLE_MAX,
     { unit: "bytes", update: "cluster-wide", acts: true },
   ),
@@ -138,7 +148,7 @@ export const logConfigs = {
     { min: 1, update: "cluster-wide", acts: true },
   ),
   "log.flush.interval.ms": long(
-    "How long a record may wait before it is synced to the disk; when not set, the time of log.flush.scheduler.interval.ms.",
+    "How long a record may wait before it is synced to the disk. Default: log.flush.scheduler.interval.ms.",
     null,
     { update: "cluster-wide", acts: true },
   ),
@@ -148,65 +158,72 @@ export const logConfigs = {
     { acts: true },
   ),
   "log.flush.offset.checkpoint.interval.ms": int(
-    "How often the recovery points, up to which everything is synced, are stored; sooner after much traffic.",
+    "How often the recovery points (the offsets up to which logs are synced) are checkpointed; sooner " +
+      "under heavy traffic.",
     60_000,
     { min: 0, acts: true },
   ),
   "log.flush.start.offset.checkpoint.interval.ms": int(
-    "How often the first offset of each partition is written down.",
+    "How often the log start offset of each partition is checkpointed.",
     60_000,
     { min: 0 },
   ),
   "log.index.interval.bytes": int(
-    "How many bytes of records lie between two entries of an offset index.",
+    "The bytes of records between two entries of an offset index.",
     4096,
     { min: 0, update: "cluster-wide", acts: true },
   ),
-  "log.index.size.max.bytes": int("The size at which an index is full and its segment ends.", 10_485_760, {
-    min: 4,
-    update: "cluster-wide",
-    acts: true,
-  }),
+  "log.index.size.max.bytes": int(
+    "The maximum size of an index; a new segment is rolled when it is full.",
+    10_485_760,
+    {
+      min: 4,
+      update: "cluster-wide",
+      acts: true,
+    },
+  ),
   "log.initial.task.delay.ms": long(
-    "How long after the start old records are looked for the first time.",
+    "The delay of the first retention check after startup.",
     30_000,
     { min: 0, internal: true, acts: true },
   ),
   "log.local.retention.bytes": long(
-    "How many bytes of a partition with remote storage stay on the local disk; -2 keeps all that the partition keeps.",
+    "How many bytes of a partition with remote storage stay on the local disk; -2 uses the partition's " +
+      "total retention.",
     -2,
     { min: -2, update: "cluster-wide", acts: true },
   ),
   "log.local.retention.ms": long(
-    "How long the records of a partition with remote storage stay on the local disk; -2 keeps them as long as the partition does.",
+    "How long the records of a partition with remote storage stay on the local disk; -2 uses the " +
+      "partition's total retention.",
     -2,
     { min: -2, update: "cluster-wide", acts: true },
   ),
   "log.message.timestamp.type": choice(
-    "Whether a record keeps the time its producer gave it or gets the time of its append.",
+    "Whether a record's timestamp is the producer's create time or the broker's append time.",
     "CreateTime",
     { choices: ["CreateTime", "LogAppendTime"], update: "cluster-wide", acts: true },
   ),
   "log.message.timestamp.before.max.ms": long(
-    "How far a record's timestamp may lie behind the broker's clock.",
+    "How far a record's timestamp may be behind the broker's clock.",
     LONG_MAX,
     { min: 0, update: "cluster-wide", acts: true },
   ),
   "log.message.timestamp.after.max.ms": long(
-    "How far a record's timestamp may lie ahead of the broker's clock.",
+    "How far a record's timestamp may be ahead of the broker's clock.",
     3_600_000,
     { min: 0, update: "cluster-wide", acts: true },
   ),
-  "log.preallocate": boolean("Whether a new segment's file gets its full size at once.", false, {
+  "log.preallocate": boolean("Whether the file of a new segment is preallocated.", false, {
     update: "cluster-wide",
   }),
   "max.decompressed.message.bytes": int(
-    "The largest record that a producer may send in a compressed batch, as it is without compression.",
+    "The maximum uncompressed size of a record in a compressed batch.",
     2_147_483_639,
     { min: 1, max: 2_147_483_639, update: "cluster-wide", acts: true },
   ),
   "message.max.bytes": int(
-    "The largest record batch that a producer may send, as it is on the wire.",
+    "The maximum size of a produced record batch, after compression.",
     1_048_588,
     { min: 0, update: "cluster-wide", acts: true },
   ),
@@ -219,13 +236,17 @@ export const logConfigs = {
       acts: true,
     },
   ),
-  "compression.gzip.level": int("The gzip level when the broker compresses; -1 leaves it to the codec.", -1, {
-    min: 1,
-    max: 9,
-    orElse: -1,
-    update: "cluster-wide",
-    acts: true,
-  }),
+  "compression.gzip.level": int(
+    "The gzip level when the broker compresses; -1 uses the codec's default.",
+    -1,
+    {
+      min: 1,
+      max: 9,
+      orElse: -1,
+      update: "cluster-wide",
+      acts: true,
+    },
+  ),
   "compression.lz4.level": int("The lz4 level when the broker compresses.", 9, {
     min: 1,
     max: 17,
@@ -243,8 +264,8 @@ export const logConfigs = {
     { min: 1, update: "cluster-wide" },
   ),
   "num.replica.alter.log.dirs.threads": int(
-    "How many replicas of one broker move between its directories at the same time; as many as there are " +
-      "directories unless set.",
+    "How many replicas of one broker move between its directories at the same time. Default: the number " +
+      "of directories.",
     null,
     { min: 1, acts: true },
   ),

@@ -4,21 +4,21 @@ import { boolean, choice, int, INT_MAX, list, long, LONG_MAX, text } from "../de
 import { atLeastOne, countsOfHosts, protocolMap } from "../rules.ts";
 
 export const networkConfigs = {
-  "listeners": list("The addresses that clients connect to, as NAME://host:port; port 0 takes a free one.", [
+  "listeners": list("The addresses that clients connect to, as NAME://host:port; port 0 picks a free port.", [
     "PLAINTEXT://127.0.0.1:9092",
   ], {
     update: "per-broker",
     acts: true,
     kafkaDefault: "PLAINTEXT://:9092",
-    differs: "Kafka listens on every address; Sluice on this machine's own until it is told otherwise.",
+    differs: "Kafka listens on all interfaces by default; Sluice listens only on loopback.",
   }),
   "advertised.listeners": list(
-    "The addresses that clients are told to connect to; when not set, the address they connected to.",
+    "The addresses advertised to clients. Default: the address that they connected to.",
     null,
     {
       update: "per-broker",
       acts: true,
-      differs: "Kafka 4 takes others at the next start only, and leaves new listeners out of its metadata.",
+      differs: "Kafka 4 applies a change only at the next start, and omits new listeners from its metadata.",
     },
   ),
   "listener.security.protocol.map": text(
@@ -26,7 +26,7 @@ export const networkConfigs = {
     "SASL_SSL:SASL_SSL,PLAINTEXT:PLAINTEXT,SSL:SSL,SASL_PLAINTEXT:SASL_PLAINTEXT",
     { update: "per-broker", rule: protocolMap, acts: true },
   ),
-  "inter.broker.listener.name": text("The listener that the brokers use among themselves.", null, {
+  "inter.broker.listener.name": text("The listener used between brokers.", null, {
     acts: true,
   }),
   "early.start.listeners": list("The listeners that accept connections before authorization is ready.", null),
@@ -42,16 +42,16 @@ export const networkConfigs = {
   ),
   "socket.listen.backlog.size": int("How many connections may wait to be accepted.", 50, { min: 1 }),
   "socket.receive.buffer.bytes": int(
-    "The operating system's receive buffer of a connection; -1 leaves it as it is.",
+    "The socket receive buffer size; -1 uses the operating system's default.",
     102_400,
   ),
   "socket.send.buffer.bytes": int(
-    "The operating system's send buffer of a connection; -1 leaves it as it is.",
+    "The socket send buffer size; -1 uses the operating system's default.",
     102_400,
   ),
-  "socket.connection.setup.timeout.ms": long("How long the broker waits for a connection it opens.", 10_000),
+  "socket.connection.setup.timeout.ms": long("The timeout for connections that the broker opens.", 10_000),
   "socket.connection.setup.timeout.max.ms": long(
-    "The longest wait for a connection after several failed attempts.",
+    "The maximum connection timeout after several failed attempts.",
     30_000,
   ),
   "max.connections": int("How many connections the broker accepts at the same time.", INT_MAX, {
@@ -65,13 +65,17 @@ export const networkConfigs = {
     update: "cluster-wide",
     acts: true,
   }),
-  "max.connections.per.ip.overrides": text("Other limits for single addresses, as host:count pairs.", "", {
-    update: "cluster-wide",
-    rule: countsOfHosts,
-    acts: true,
-  }),
+  "max.connections.per.ip.overrides": text(
+    "Per-address overrides of the connection limit, as host:count pairs.",
+    "",
+    {
+      update: "cluster-wide",
+      rule: countsOfHosts,
+      acts: true,
+    },
+  ),
   "max.connection.creation.rate": int(
-    "How many new connections a second the broker accepts; more must wait. A listener may have its own.",
+    "The maximum rate of new connections per second; further connections wait. Can be set per listener.",
     INT_MAX,
     { min: 0, rule: atLeastOne, update: "cluster-wide", acts: true },
   ),
@@ -86,42 +90,44 @@ export const networkConfigs = {
     { min: 1 },
   ),
   "queued.max.request.bytes": long(
-    "How many bytes large requests may use together while they are received; further ones wait. -1 sets no limit.",
+    "The total bytes allowed for large requests that are being received; further requests wait. -1 sets " +
+      "no limit.",
     134_217_728,
     {
       acts: true,
       kafkaDefault: "-1",
-      differs: "Kafka sets no limit, and clients that stop in the middle of large requests can end it.",
+      differs:
+        "Kafka has no limit by default, so clients that stall in large requests can exhaust its memory.",
     },
   ),
   "num.network.threads": int(
-    "How many threads move bytes; Sluice has one loop and takes the value as given.",
+    "The number of network threads; Sluice has one event loop and ignores the value.",
     3,
     { min: 1, update: "cluster-wide" },
   ),
   "num.io.threads": int(
-    "How many threads serve requests; Sluice has one loop and takes the value as given.",
+    "How many threads serve requests; Sluice has one event loop and ignores the value.",
     8,
     { min: 1, update: "cluster-wide" },
   ),
   "background.threads": int(
-    "How many threads do housekeeping; Sluice has one loop and takes the value as given.",
+    "How many threads do housekeeping; Sluice has one event loop and ignores the value.",
     10,
     { min: 1, update: "cluster-wide" },
   ),
-  "request.timeout.ms": int("How long a request that the broker sends may take.", 30_000, { acts: true }),
+  "request.timeout.ms": int("The timeout of requests that the broker sends.", 30_000, { acts: true }),
   "max.request.partition.size.limit": int(
-    "How many partitions one DescribeTopicPartitions answer lists at most.",
+    "The maximum number of partitions in one DescribeTopicPartitions response.",
     2000,
     { min: 1, acts: true },
   ),
-  "unstable.api.versions.enable": boolean("Whether unfinished versions of requests are offered.", false, {
+  "unstable.api.versions.enable": boolean("Whether unstable API versions are advertised.", false, {
     internal: true,
   }),
-  "unstable.feature.versions.enable": boolean("Whether unfinished feature levels are offered.", false, {
+  "unstable.feature.versions.enable": boolean("Whether unstable feature levels are advertised.", false, {
     internal: true,
   }),
-  "server.max.startup.time.ms": long("How long the start may take before it counts as failed.", LONG_MAX, {
+  "server.max.startup.time.ms": long("The timeout for the startup of the node.", LONG_MAX, {
     min: 0,
     internal: true,
   }),

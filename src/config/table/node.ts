@@ -4,17 +4,17 @@ import { boolean, int, javaClass, list, text } from "../definition.ts";
 import { noneEmpty } from "../rules.ts";
 
 export const nodeConfigs = {
-  "node.id": int("The number of this node, unique in its cluster.", 1, {
+  "node.id": int("The id of this node, unique in its cluster.", 1, {
     min: 0,
     acts: true,
     kafkaDefault: null,
     differs: "Kafka has no default.",
   }),
-  "broker.id": int("The older name of node.id, and the same number.", -1, { acts: true }),
+  "broker.id": int("The old name of node.id; if both are set, they must be equal.", -1, { acts: true }),
   "broker.rack": text("The rack of this node; replicas of a partition are spread over racks.", null, {
     acts: true,
   }),
-  "process.roles": list("What this process is: broker, controller or both.", ["broker", "controller"], {
+  "process.roles": list("The roles of this process: broker, controller or both.", ["broker", "controller"], {
     choices: ["broker", "controller"],
     rule: noneEmpty,
     acts: true,
@@ -22,7 +22,7 @@ export const nodeConfigs = {
     differs: "Kafka has no default.",
   }),
   "auto.create.topics.enable": boolean(
-    "Whether a topic that a client asks for is created when it does not exist.",
+    "Whether a missing topic is created automatically when a client requests it.",
     true,
     { acts: true },
   ),
@@ -30,11 +30,11 @@ export const nodeConfigs = {
   "num.partitions": int("The default number of partitions of a topic.", 1, { min: 1, acts: true }),
   "default.replication.factor": int("The default number of replicas of a topic.", 1, { acts: true }),
   "min.insync.replicas": int(
-    "How many replicas must have a record before a producer with acks=all is told that it is stored.",
+    "The minimum number of in-sync replicas for a write with acks=all to succeed.",
     1,
     { min: 1, update: "cluster-wide", acts: true },
   ),
-  "fetch.max.bytes": int("The most bytes of records one Fetch answer holds.", 57_671_680, {
+  "fetch.max.bytes": int("The maximum bytes of records in one Fetch response.", 57_671_680, {
     min: 1024,
     acts: true,
   }),
@@ -44,19 +44,19 @@ export const nodeConfigs = {
     { min: 0, acts: true },
   ),
   "fetch.purgatory.purge.interval.requests": int(
-    "How many finished fetches may stay among the waiting ones before they are swept out.",
+    "The purge interval of the fetch purgatory, in requests.",
     1000,
   ),
   "producer.purgatory.purge.interval.requests": int(
-    "How many finished produces may stay among the waiting ones before they are swept out.",
+    "The purge interval of the produce purgatory, in requests.",
     1000,
   ),
   "delete.records.purgatory.purge.interval.requests": int(
-    "How many finished DeleteRecords may stay among the waiting ones before they are swept out.",
+    "The purge interval of the DeleteRecords purgatory, in requests.",
     1,
   ),
   "share.fetch.purgatory.purge.interval.requests": int(
-    "How many finished share fetches may stay among the waiting ones before they are swept out.",
+    "The purge interval of the share fetch purgatory, in requests.",
     1000,
   ),
   "producer.id.expiration.ms": int(
@@ -64,17 +64,21 @@ export const nodeConfigs = {
     86_400_000,
     { min: 1, update: "cluster-wide", acts: true },
   ),
-  "producer.id.expiration.check.interval.ms": int("How often expired producers are looked for.", 600_000, {
-    min: 1,
-    internal: true,
-    acts: true,
-  }),
+  "producer.id.expiration.check.interval.ms": int(
+    "How often the broker checks for expired producer ids.",
+    600_000,
+    {
+      min: 1,
+      internal: true,
+      acts: true,
+    },
+  ),
   "create.topic.policy.class.name": javaClass(
-    "A Java class that approves new topics; Sluice runs no Java.",
+    "A Java class that approves new topics; Sluice does not run Java.",
     null,
   ),
   "alter.config.policy.class.name": javaClass(
-    "A Java class that approves config changes; Sluice runs no Java.",
+    "A Java class that approves config changes; Sluice does not run Java.",
     null,
   ),
   "config.providers": list(
@@ -83,7 +87,8 @@ export const nodeConfigs = {
     {
       update: "cluster-wide",
       acts: true,
-      differs: "Only Kafka's own for the environment, files and directories; Sluice runs no Java.",
+      differs: "Only Kafka's built-in providers for the environment, files and directories are " +
+        "supported; Sluice does not run Java.",
     },
   ),
 } as const;

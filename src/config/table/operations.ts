@@ -3,67 +3,76 @@
 import { int, javaClass, list, long, text } from "../definition.ts";
 
 export const operationsConfigs = {
-  "quota.window.num": int("How many windows a client quota is measured over.", 11, { min: 1, acts: true }),
-  "quota.window.size.seconds": int("How long one window of a client quota is.", 1, { min: 1, acts: true }),
+  "quota.window.num": int("The number of sample windows for client quotas.", 11, { min: 1, acts: true }),
+  "quota.window.size.seconds": int("The length of a sample window for client quotas.", 1, {
+    min: 1,
+    acts: true,
+  }),
   "controller.quota.window.num": int(
-    "How many windows the quota on controller changes is measured over.",
+    "The number of sample windows for the controller mutation quota.",
     11,
     { min: 1, acts: true },
   ),
   "controller.quota.window.size.seconds": int(
-    "How long one window of the quota on controller changes is.",
+    "The length of a sample window for the controller mutation quota.",
     1,
     { min: 1, acts: true },
   ),
-  "replication.quota.window.num": int("How many windows the replication quota is measured over.", 11, {
+  "replication.quota.window.num": int("The number of sample windows for the replication quota.", 11, {
     min: 1,
   }),
-  "replication.quota.window.size.seconds": int("How long one window of the replication quota is.", 1, {
-    min: 1,
-  }),
+  "replication.quota.window.size.seconds": int(
+    "The length of a sample window for the replication quota.",
+    1,
+    {
+      min: 1,
+    },
+  ),
   "alter.log.dirs.replication.quota.window.num": int(
-    "How many windows the quota on moves between directories is measured over.",
+    "The number of sample windows for the quota on moves between directories.",
     11,
     { min: 1 },
   ),
   "alter.log.dirs.replication.quota.window.size.seconds": int(
-    "How long one window of the quota on moves between directories is.",
+    "The length of a sample window for the quota on moves between directories.",
     1,
     { min: 1 },
   ),
   "client.quota.callback.class": javaClass(
-    "A Java class that decides client quotas; Sluice runs no Java.",
+    "A Java class that decides client quotas; Sluice does not run Java.",
     null,
   ),
   "metric.reporters": list(
-    "Java classes that report metrics; Sluice runs no Java and serves its metrics over HTTP.",
+    "Java classes that report metrics. Sluice does not run Java; it serves its metrics over HTTP.",
     ["org.apache.kafka.common.metrics.JmxReporter"],
     { update: "cluster-wide" },
   ),
   "kafka.metrics.reporters": list(
-    "Java classes that report the older kind of metrics; Sluice runs no Java.",
+    "Java classes that report Yammer metrics; Sluice does not run Java.",
     [],
   ),
-  "kafka.metrics.polling.interval.secs": int("How often the older kind of metrics reporters are asked.", 10, {
+  "kafka.metrics.polling.interval.secs": int("How often Yammer metrics reporters are polled.", 10, {
     min: 1,
     unit: "seconds",
   }),
   "metrics.num.samples": int("How many samples a metric is computed from.", 2, { min: 1 }),
   "metrics.sample.window.ms": long("How long one sample of a metric is.", 30_000, { min: 1 }),
-  "metrics.recording.level": text("The most detailed metrics that are recorded.", "INFO"),
+  "metrics.recording.level": text("The highest recording level of metrics.", "INFO"),
   "telemetry.max.bytes": int("How many bytes of metrics a client may push at a time.", 1_048_576, { min: 1 }),
   "leader.replication.throttled.rate": long(
-    "How many bytes a second this broker sends to throttled followers; only set while it runs (KIP-73).",
+    "The bytes per second that this broker sends to throttled followers; can only be set dynamically " +
+      "(KIP-73).",
     null,
     { min: 0, unit: "bytes", update: "cluster-wide", internal: true, acts: true },
   ),
   "follower.replication.throttled.rate": long(
-    "How many bytes a second this broker fetches for throttled replicas; only set while it runs (KIP-73).",
+    "The bytes per second that this broker fetches for throttled replicas; can only be set dynamically " +
+      "(KIP-73).",
     null,
     { min: 0, unit: "bytes", update: "cluster-wide", internal: true, acts: true },
   ),
   "replica.alter.log.dirs.io.max.bytes.per.second": long(
-    "How many bytes a second moves between directories may copy; only set while it runs (KIP-113).",
+    "The bytes per second that moves between directories may copy; can only be set dynamically (KIP-113).",
     null,
     { min: 0, unit: "bytes", update: "cluster-wide", internal: true, acts: true },
   ),

@@ -9,11 +9,11 @@ export const quorumConfigs = {
     differs: "Kafka has no default.",
   }),
   "controller.quorum.voters": list(
-    "The controllers that vote, as id@host:port; empty for a node that is its own quorum.",
+    "The voters of the controller quorum, as id@host:port; empty for a single-node quorum.",
     [],
     { acts: true },
   ),
-  "controller.quorum.bootstrap.servers": list("The addresses at which a node finds the quorum.", [], {
+  "controller.quorum.bootstrap.servers": list("The bootstrap addresses of the controller quorum.", [], {
     acts: true,
   }),
   "controller.quorum.auto.join.enable": boolean(
@@ -27,7 +27,7 @@ export const quorumConfigs = {
     { min: 0, acts: true },
   ),
   "controller.quorum.election.backoff.max.ms": int(
-    "The longest wait before an election is tried again.",
+    "The maximum back-off before an election is retried.",
     1000,
     { min: 0, acts: true },
   ),
@@ -36,7 +36,7 @@ export const quorumConfigs = {
     2000,
     { min: 0, acts: true },
   ),
-  "controller.quorum.request.timeout.ms": int("How long a request among controllers may take.", 2000, {
+  "controller.quorum.request.timeout.ms": int("The timeout of requests between controllers.", 2000, {
     min: 0,
     acts: true,
   }),
@@ -46,16 +46,16 @@ export const quorumConfigs = {
     { min: 0, acts: true },
   ),
   "controller.quorum.append.linger.ms": int(
-    "How long the leader gathers records before it writes them.",
+    "How long the leader batches records before it writes them.",
     25,
     { min: 0 },
   ),
-  "controller.quorum.fetch.max.bytes": int("How many bytes of the metadata log one fetch holds.", 1_048_576, {
+  "controller.quorum.fetch.max.bytes": int("The maximum bytes of the metadata log in one fetch.", 1_048_576, {
     min: 1,
     acts: true,
   }),
   "controller.quorum.fetch.snapshot.max.bytes": int(
-    "How many bytes of a snapshot one fetch holds.",
+    "The maximum bytes of a snapshot in one fetch.",
     1_048_576,
     { min: 1, acts: true },
   ),
@@ -64,20 +64,28 @@ export const quorumConfigs = {
     internal: true,
   }),
   "controller.performance.always.log.threshold.ms": long(
-    "The duration from which a controller event is always logged.",
+    "Controller events that take longer than this are always logged.",
     2000,
     { min: 0, internal: true },
   ),
-  "metadata.log.dir": text("The directory of the metadata log; when not set, the first of log.dirs.", null, {
+  "metadata.log.dir": text("The directory of the metadata log. Default: the first of log.dirs.", null, {
     acts: true,
   }),
-  "metadata.log.segment.bytes": int("The size at which a segment of the metadata log ends.", 1_073_741_824, {
-    min: 8_388_608,
-    acts: true,
-  }),
-  "metadata.log.segment.ms": long("The age at which a segment of the metadata log ends.", 604_800_000, {
-    acts: true,
-  }),
+  "metadata.log.segment.bytes": int(
+    "The size at which a new segment of the metadata log is rolled.",
+    1_073_741_824,
+    {
+      min: 8_388_608,
+      acts: true,
+    },
+  ),
+  "metadata.log.segment.ms": long(
+    "The age at which a new segment of the metadata log is rolled.",
+    604_800_000,
+    {
+      acts: true,
+    },
+  ),
   "metadata.log.max.record.bytes.between.snapshots": long(
     "How many bytes of records cause a new snapshot.",
     20_971_520,
@@ -91,7 +99,7 @@ export const quorumConfigs = {
   "metadata.max.idle.interval.ms": int(
     "How often the active controller writes a no-op record when nothing else happens; 0 means never.",
     500,
-    { min: 0, acts: true, differs: "A node that nobody follows writes none." },
+    { min: 0, acts: true, differs: "A node without followers writes none." },
   ),
   "metadata.max.retention.bytes": long(
     "How many bytes of old metadata log and snapshots are kept.",

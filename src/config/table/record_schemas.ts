@@ -20,7 +20,7 @@ const classNames = SUBJECT_NAME_STRATEGIES.map((name) =>
 
 function validation(part: "key" | "value") {
   return boolean(
-    `Whether a record is refused whose ${part} does not name a schema that is registered for it.`,
+    `Whether a record is rejected if its ${part} does not refer to a schema registered for it.`,
     false,
     { acts: true, own: true },
   );
@@ -28,7 +28,8 @@ function validation(part: "key" | "value") {
 
 function strategy<const Name extends string>(part: "key" | "value", choices: readonly Name[]) {
   return choice<Name>(
-    `Under which subject the schema of a ${part} must be registered: TOPIC-${part}, the record's name, or TOPIC-NAME.`,
+    `The subject under which the schema of a ${part} must be registered: TOPIC-${part}, the record's ` +
+      "name, or TOPIC-NAME.",
     choices[0]!,
     { choices, acts: true, own: true },
   );
@@ -44,7 +45,7 @@ export const recordSchemaConfigs = {
   "redpanda.value.schema.id.validation": validation("value"),
   "redpanda.value.subject.name.strategy": strategy("value", SUBJECT_NAME_STRATEGIES),
   "schema.data.validation": boolean(
-    "Whether keys and values that must name a schema must also match it.",
+    "Whether keys and values that must refer to a schema are also validated against it.",
     false,
     { acts: true, own: true },
   ),

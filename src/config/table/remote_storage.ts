@@ -10,123 +10,147 @@ export const remoteStorageConfigs = {
     { rule: storageUrl, acts: true, own: true },
   ),
   "remote.storage.endpoint": text(
-    "The URL of a service that speaks the protocol of S3; unless set, AWS_ENDPOINT_URL_S3, AWS_ENDPOINT_URL, that of the profile or that of Amazon.",
+    "The URL of an S3-compatible service. Default: AWS_ENDPOINT_URL_S3, AWS_ENDPOINT_URL, the profile's " +
+      "endpoint or Amazon S3.",
     null,
     { rule: endpointUrl, acts: true, own: true },
   ),
   "remote.storage.region": text(
-    "The region of the bucket; unless set, AWS_REGION, AWS_DEFAULT_REGION, that of the profile or us-east-1.",
+    "The region of the bucket. Default: AWS_REGION, AWS_DEFAULT_REGION, the profile's region or us-east-1.",
     null,
     { acts: true, own: true },
   ),
   "remote.storage.ca.file": text(
-    "A PEM file with certificate authorities that are trusted for the endpoint, beside the public ones; unless set, AWS_CA_BUNDLE.",
+    "A PEM file with certificate authorities to trust for the endpoint, in addition to the public ones. " +
+      "Default: AWS_CA_BUNDLE.",
     null,
     { acts: true, own: true },
   ),
   "remote.storage.path.style": boolean(
-    "Whether the bucket is the first part of the path, as nearly every service wants it, and not of the host's name.",
+    "Whether to use path-style URLs, which nearly every service supports, instead of the bucket in the " +
+      "host name.",
     true,
     { acts: true, own: true },
   ),
   "remote.storage.access.key.id": text(
-    "Who asks for objects; unless set, AWS_ACCESS_KEY_ID or what the profile file says.",
+    "The access key id. Default: AWS_ACCESS_KEY_ID or the credentials file.",
     null,
     { acts: true, own: true },
   ),
   "remote.storage.secret.access.key": secret(
-    "The secret of remote.storage.access.key.id; unless set, AWS_SECRET_ACCESS_KEY.",
+    "The secret of remote.storage.access.key.id. Default: AWS_SECRET_ACCESS_KEY.",
     { acts: true, own: true },
   ),
   "remote.storage.session.token": secret(
-    "What comes with credentials for a while; unless set, AWS_SESSION_TOKEN.",
+    "The session token of temporary credentials. Default: AWS_SESSION_TOKEN.",
     { acts: true, own: true },
   ),
   "remote.storage.credentials.file": text(
-    "The profile file with credentials, read anew for each request; unless set, AWS_SHARED_CREDENTIALS_FILE or ~/.aws/credentials.",
+    "The credentials file, reread for each request. Default: AWS_SHARED_CREDENTIALS_FILE or " +
+      "~/.aws/credentials.",
     null,
     { acts: true, own: true },
   ),
   "remote.storage.config.file": text(
-    "The file whose profiles name a role, single sign-on, a program with credentials, a region or an endpoint; unless set, AWS_CONFIG_FILE or ~/.aws/config.",
+    "The AWS config file, whose profiles can set a role, single sign-on, a credential process, a region " +
+      "or an endpoint. Default: AWS_CONFIG_FILE or ~/.aws/config.",
     null,
     { acts: true, own: true },
   ),
-  "remote.storage.profile": text("The profile in those files; unless set, AWS_PROFILE or default.", null, {
-    acts: true,
-    own: true,
-  }),
+  "remote.storage.profile": text(
+    "The profile in the credentials and config files. Default: AWS_PROFILE or default.",
+    null,
+    {
+      acts: true,
+      own: true,
+    },
+  ),
   "remote.storage.role.arn": text(
-    "The role that this node takes with remote.storage.web.identity.token.file; unless set, AWS_ROLE_ARN.",
+    "The role that this node assumes with remote.storage.web.identity.token.file. Default: AWS_ROLE_ARN.",
     null,
     { acts: true, own: true },
   ),
   "remote.storage.role.session.name": text(
-    "What the node calls itself then, in Amazon's logs; unless set, AWS_ROLE_SESSION_NAME or sluice.",
+    "The session name for the assumed role, as shown in Amazon's logs. Default: AWS_ROLE_SESSION_NAME or " +
+      "sluice.",
     null,
     { acts: true, own: true },
   ),
   "remote.storage.web.identity.token.file": text(
-    "The file with the token for that role, as Amazon's Kubernetes (EKS) has it; unless set, AWS_WEB_IDENTITY_TOKEN_FILE.",
+    "The web identity token file for the role, as provided by Amazon EKS. Default: " +
+      "AWS_WEB_IDENTITY_TOKEN_FILE.",
     null,
     { acts: true, own: true },
   ),
   "remote.storage.sts.endpoint": text(
-    "The URL of the service that gives credentials for the token; unless set, AWS_ENDPOINT_URL_STS, AWS_ENDPOINT_URL or that of Amazon.",
+    "The URL of the STS service that exchanges the token for credentials. Default: AWS_ENDPOINT_URL_STS, " +
+      "AWS_ENDPOINT_URL or Amazon STS.",
     null,
     { rule: endpointUrl, acts: true, own: true },
   ),
   "remote.storage.container.credentials.url": text(
-    "Where a container asks for its credentials, as in ECS and with EKS Pod Identity; unless set, AWS_CONTAINER_CREDENTIALS_FULL_URI or AWS_CONTAINER_CREDENTIALS_RELATIVE_URI.",
+    "The URL of the container credentials endpoint, as in ECS and with EKS Pod Identity. Default: " +
+      "AWS_CONTAINER_CREDENTIALS_FULL_URI or AWS_CONTAINER_CREDENTIALS_RELATIVE_URI.",
     null,
     { rule: containerUrl, acts: true, own: true },
   ),
   "remote.storage.container.token.file": text(
-    "The file with the token that it shows there; unless set, AWS_CONTAINER_AUTHORIZATION_TOKEN_FILE.",
+    "The file with the authorization token for the container credentials endpoint. Default: " +
+      "AWS_CONTAINER_AUTHORIZATION_TOKEN_FILE.",
     null,
     { acts: true, own: true },
   ),
   "remote.storage.container.token": secret(
-    "The same token without a file; unless set, AWS_CONTAINER_AUTHORIZATION_TOKEN.",
+    "The authorization token for the container credentials endpoint. Default: " +
+      "AWS_CONTAINER_AUTHORIZATION_TOKEN.",
     { acts: true, own: true },
   ),
   "remote.storage.instance.metadata.endpoint": text(
-    "Where a virtual machine (EC2) asks for the credentials of its role when there are no others; unless set, AWS_EC2_METADATA_SERVICE_ENDPOINT or that of Amazon. With AWS_EC2_METADATA_DISABLED=true it does not ask.",
+    "The URL of the EC2 instance metadata service, used when there are no other credentials. Default: " +
+      "AWS_EC2_METADATA_SERVICE_ENDPOINT or Amazon's standard address. AWS_EC2_METADATA_DISABLED=true " +
+      "disables it.",
     null,
     { rule: endpointUrl, acts: true, own: true },
   ),
   "remote.storage.read.only": boolean(
-    "Whether this node only reads remote storage, for consumers that should not disturb the cluster that writes there. On its first start it takes over topics, users and positions of groups; then it follows the records.",
+    "Whether this node only reads remote storage, to serve consumers without load on the cluster that " +
+      "writes there. On its first start it copies topics, users and group offsets; then it follows new " +
+      "records.",
     false,
     { acts: true, own: true },
   ),
   "remote.storage.backup.interval.ms": long(
-    "How often the metadata and the positions of groups are copied to remote storage, if they have changed, so that a lost cluster can be rebuilt from there.",
+    "How often changed metadata and group offsets are backed up to remote storage, so that a lost cluster " +
+      "can be rebuilt from there.",
     60_000,
     { min: 1, acts: true, own: true },
   ),
   "remote.storage.takeover.hold.ms": long(
-    "How long a cluster removes no older objects after it has taken remote storage over from another cluster with its id, as after a restore or a rebuild. Until then the other cluster can come back with all its records.",
+    "How long a cluster keeps older objects after it takes over remote storage from another cluster with " +
+      "the same id, as after a restore or a rebuild. During this time the other cluster can return with " +
+      "all its records.",
     604_800_000,
     { min: 0, update: "cluster-wide", acts: true, own: true },
   ),
   "remote.storage.cache.size.bytes": long(
-    "How much disk may hold what was read from a bucket, for those who read the same; 0 for none. It takes at most a quarter of the free space.",
+    "The size of the disk cache for data read from a bucket; 0 disables it. It uses at most a quarter of " +
+      "the free space.",
     1_073_741_824,
     { min: 0, update: "cluster-wide", acts: true, own: true },
   ),
   "rsm.config.chunk.size": int(
-    "How many bytes of a segment are compressed or encrypted together, and read together.",
+    "The size of the chunks in which a segment is compressed, encrypted and read.",
     4 * 1024 * 1024,
     { min: 64 * 1024, max: 64 * 1024 * 1024, unit: "bytes", acts: true, own: true },
   ),
   "rsm.config.compression.enabled": boolean(
-    "Whether segments are compressed with zstd before they are copied to remote storage. Like all that begins with rsm.config, it is named and stored as by Aiven's plugin for Kafka.",
+    "Whether segments are compressed with zstd before they are copied to remote storage. All rsm.config " +
+      "settings use the names and the storage format of Aiven's plugin for Kafka.",
     false,
     { acts: true, own: true },
   ),
   "rsm.config.compression.heuristic.enabled": boolean(
-    "Whether segments are left as they are when their first batch is compressed already.",
+    "Whether compression is skipped for segments whose first batch is already compressed.",
     false,
     { acts: true, own: true },
   ),
@@ -136,12 +160,12 @@ export const remoteStorageConfigs = {
     { acts: true, own: true },
   ),
   "rsm.config.encryption.key.pair.id": text(
-    "Which of the key pairs encrypts the keys of new segments.",
+    "The id of the key pair that encrypts the data keys of new segments.",
     null,
     { acts: true, own: true },
   ),
   "rsm.config.encryption.key.pairs": list(
-    "The ids of all RSA key pairs that stored segments need to be read.",
+    "The ids of all RSA key pairs that are needed to read stored segments.",
     [],
     { acts: true, own: true },
   ),
@@ -156,12 +180,14 @@ export const remoteStorageConfigs = {
     { acts: true, own: true },
   ),
   "log.remote.copy.lag.bytes": long(
-    "How many newer bytes let a closed segment be copied to remote storage before its age does; -1 takes the local retention.",
+    "A closed segment is copied to remote storage once this many newer bytes exist, even if it is not old " +
+      "enough yet; -1 uses the local retention.",
     -1,
     { min: -1, update: "cluster-wide", acts: true },
   ),
   "log.remote.copy.lag.ms": long(
-    "How old the newest record of a closed segment is before it is copied to remote storage; -1 takes the local retention.",
+    "A closed segment is copied to remote storage once its newest record is this old; -1 uses the local " +
+      "retention.",
     0,
     { min: -1, update: "cluster-wide", acts: true },
   ),
@@ -181,7 +207,7 @@ export const remoteStorageConfigs = {
     { min: 1, update: "cluster-wide", acts: true },
   ),
   "remote.log.index.file.cache.ttl.ms": long(
-    "How long an unused cached index is kept; -1 keeps it.",
+    "How long an unused cached index is kept; -1 keeps it forever.",
     900_000,
     { min: -1, internal: true },
   ),
@@ -191,77 +217,89 @@ export const remoteStorageConfigs = {
     { min: 1, update: "cluster-wide", acts: true },
   ),
   "remote.log.manager.copy.max.bytes.per.second": long(
-    "The most bytes a second copied to remote storage.",
+    "The maximum bytes per second copied to remote storage.",
     LONG_MAX,
     { min: 1, unit: "bytes", update: "cluster-wide", acts: true },
   ),
-  "remote.log.manager.copy.quota.window.num": int("How many windows the copy quota is measured over.", 11, {
+  "remote.log.manager.copy.quota.window.num": int("The number of sample windows for the copy quota.", 11, {
     min: 1,
     acts: true,
   }),
-  "remote.log.manager.copy.quota.window.size.seconds": int("How long one window of the copy quota is.", 1, {
-    min: 1,
-    acts: true,
-  }),
+  "remote.log.manager.copy.quota.window.size.seconds": int(
+    "The length of a sample window for the copy quota.",
+    1,
+    {
+      min: 1,
+      acts: true,
+    },
+  ),
   "remote.log.manager.expiration.thread.pool.size": int(
     "How many expired remote segments are removed at the same time.",
     10,
     { min: 1, update: "cluster-wide" },
   ),
   "remote.log.manager.fetch.max.bytes.per.second": long(
-    "The most bytes a second read from remote storage.",
+    "The maximum bytes per second read from remote storage.",
     LONG_MAX,
     { min: 1, unit: "bytes", update: "cluster-wide", acts: true },
   ),
-  "remote.log.manager.fetch.quota.window.num": int("How many windows the read quota is measured over.", 11, {
+  "remote.log.manager.fetch.quota.window.num": int("The number of sample windows for the read quota.", 11, {
     min: 1,
     acts: true,
   }),
-  "remote.log.manager.fetch.quota.window.size.seconds": int("How long one window of the read quota is.", 1, {
-    min: 1,
-    acts: true,
-  }),
+  "remote.log.manager.fetch.quota.window.size.seconds": int(
+    "The length of a sample window for the read quota.",
+    1,
+    {
+      min: 1,
+      acts: true,
+    },
+  ),
   "remote.log.manager.follower.thread.pool.size": int(
     "How many followers prepare remote partitions at the same time.",
     2,
     { min: 1, update: "cluster-wide" },
   ),
-  "remote.log.manager.task.interval.ms": long("How often copies and removals are looked for.", 30_000, {
-    min: 1,
-    acts: true,
-  }),
-  "remote.log.manager.task.retry.backoff.ms": long("How long a failed remote task waits at first.", 500, {
+  "remote.log.manager.task.interval.ms": long(
+    "How often the broker checks for segments to copy or delete.",
+    30_000,
+    {
+      min: 1,
+      acts: true,
+    },
+  ),
+  "remote.log.manager.task.retry.backoff.ms": long("The initial back-off after a failed remote task.", 500, {
     min: 1,
     internal: true,
     acts: true,
   }),
   "remote.log.manager.task.retry.backoff.max.ms": long(
-    "How long a failed remote task waits at most.",
+    "The maximum back-off after a failed remote task.",
     30_000,
     { min: 1, internal: true, acts: true },
   ),
   "remote.log.manager.task.retry.jitter": double(
-    "The random part of the waits of remote tasks, as a fraction.",
+    "The random jitter of the back-off of remote tasks, as a fraction.",
     0.2,
     { min: 0, max: 0.5, internal: true },
   ),
   "remote.log.manager.thread.pool.size": int("How many remote tasks run at the same time.", 2, { min: 1 }),
   "remote.log.metadata.custom.metadata.max.bytes": int(
-    "How many bytes a storage plugin may keep beside a segment.",
+    "The maximum size of the custom metadata that a storage plugin may keep for a segment.",
     128,
     { min: 0 },
   ),
   "remote.log.metadata.manager.class.name": text(
-    "The Java class that keeps the catalogue of remote segments; Sluice runs no Java.",
+    "The Java class that manages the metadata of remote segments; Sluice does not run Java.",
     "org.apache.kafka.server.log.remote.metadata.storage.TopicBasedRemoteLogMetadataManager",
   ),
-  "remote.log.metadata.manager.class.path": text("Where the Java class of the catalogue is found.", null),
+  "remote.log.metadata.manager.class.path": text("The class path of the remote log metadata manager.", null),
   "remote.log.metadata.manager.impl.prefix": text(
-    "The prefix of configs handed to the catalogue.",
+    "The prefix of configs passed to the remote log metadata manager.",
     "rlmm.config.",
   ),
   "remote.log.metadata.manager.listener.name": text(
-    "The listener through which the catalogue reaches the brokers.",
+    "The listener that the remote log metadata manager uses to reach the brokers.",
     null,
   ),
   "remote.log.reader.max.pending.tasks": int("How many reads from remote storage may wait.", 100, {
@@ -274,15 +312,15 @@ export const remoteStorageConfigs = {
     acts: true,
   }),
   "remote.log.storage.manager.class.name": text(
-    "The Java class that stores remote segments; Sluice runs no Java.",
+    "The Java class that stores remote segments; Sluice does not run Java.",
     null,
   ),
-  "remote.log.storage.manager.class.path": text("Where the Java class of the remote storage is found.", null),
+  "remote.log.storage.manager.class.path": text("The class path of the remote storage manager.", null),
   "remote.log.storage.manager.impl.prefix": text(
-    "The prefix of configs handed to the remote storage.",
+    "The prefix of configs passed to the remote storage manager.",
     "rsm.config.",
   ),
-  "remote.log.storage.system.enable": boolean("Whether the broker has remote storage at all.", false, {
-    differs: "With remote.storage.url there is one, and true without that is refused.",
+  "remote.log.storage.system.enable": boolean("Whether remote storage is enabled on the broker.", false, {
+    differs: "Setting remote.storage.url enables it; true without that URL is rejected.",
   }),
 } as const;

@@ -18,28 +18,37 @@ export const replicationConfigs = {
     1_048_576,
     { min: 0, acts: true },
   ),
-  "replica.fetch.min.bytes": int("How many bytes a leader gathers before it answers a follower.", 1, {
-    acts: true,
-  }),
+  "replica.fetch.min.bytes": int(
+    "The minimum bytes that a leader waits for before it responds to a follower.",
+    1,
+    {
+      acts: true,
+    },
+  ),
   "replica.fetch.response.max.bytes": int(
-    "How many bytes one answer to a follower holds at most.",
+    "The maximum bytes in one response to a follower.",
     10_485_760,
     { min: 0, acts: true },
   ),
   "replica.fetch.wait.max.ms": int("How long a leader lets a follower's fetch wait for new records.", 500, {
     acts: true,
   }),
-  "replica.high.watermark.checkpoint.interval.ms": long("How often the high watermarks are stored.", 5000, {
-    acts: true,
-  }),
+  "replica.high.watermark.checkpoint.interval.ms": long(
+    "How often the high watermarks are checkpointed.",
+    5000,
+    {
+      acts: true,
+    },
+  ),
   "replica.lag.time.max.ms": long(
     "How long a follower may fail to catch up before it leaves the in-sync replicas.",
     30_000,
     { rule: aboveZero, acts: true },
   ),
   "replica.selector.class": text(
-    "The class that chooses the replica for a consumer. org.apache.kafka.common.replica.RackAwareReplicaSelector sends " +
-      "consumers to a replica in their rack (KIP-392); with any other only leaders serve them.",
+    "The class that chooses the replica for a consumer. " +
+      "org.apache.kafka.common.replica.RackAwareReplicaSelector sends consumers to a replica in their " +
+      "rack (KIP-392); with any other value, only leaders serve consumers.",
     null,
     { acts: true },
   ),
@@ -47,32 +56,35 @@ export const replicationConfigs = {
     "The operating system's receive buffer of a replication connection.",
     65_536,
   ),
-  "replica.socket.timeout.ms": int("How long a replication request may take.", 30_000, { acts: true }),
+  "replica.socket.timeout.ms": int("The timeout of replication requests.", 30_000, { acts: true }),
   "auto.leader.rebalance.enable": boolean(
     "Whether preferred replicas become leaders again automatically.",
     true,
     {
       acts: true,
-      differs: "Also done soon after preferred replicas have come back, see leader.rebalance.delay.ms.",
+      differs: "Sluice also does this soon after preferred replicas return; see leader.rebalance.delay.ms.",
     },
   ),
   "leader.imbalance.check.interval.seconds": long(
-    "How often the broker checks whether the preferred replicas lead.",
+    "How often the broker checks whether the preferred replicas are the leaders.",
     300,
     { min: 1, acts: true },
   ),
   "unclean.leader.election.enable": boolean(
-    "Whether a replica that was not in sync may become leader when no other is left, at the price of lost records.",
+    "Whether an out-of-sync replica may become leader when no other is left, which can lose records.",
     false,
     { update: "cluster-wide", acts: true },
   ),
   "unclean.leader.election.interval.ms": long(
-    "How often partitions without a leader are tried for an unclean election.",
+    "How often an unclean election is attempted for partitions without a leader.",
     300_000,
     { min: 1, internal: true, acts: true },
   ),
-  "controlled.shutdown.enable": boolean("Whether a stopping broker hands its leaderships over first.", true),
-  "broker.heartbeat.interval.ms": int("How often a broker tells the controller that it is alive.", 2000, {
+  "controlled.shutdown.enable": boolean(
+    "Whether a broker moves its leaderships to other brokers before it stops.",
+    true,
+  ),
+  "broker.heartbeat.interval.ms": int("How often a broker sends heartbeats to the controller.", 2000, {
     acts: true,
   }),
   "broker.session.timeout.ms": int(

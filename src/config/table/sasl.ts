@@ -4,22 +4,27 @@ import { boolean, choice, double, int, javaClass, list, long, secret, short, tex
 
 export const saslConfigs = {
   "cluster.first.users": secret(
-    "The first users of a new cluster, one a line: NAME:PASSWORD, or in the form of Kafka's --add-scram.",
+    "The initial users of a new cluster, one per line: NAME:PASSWORD, or in the syntax of Kafka's " +
+      "--add-scram.",
     { acts: true, own: true },
   ),
-  "cluster.first.users.file": text("A file with the first users, in the same form.", null, {
-    acts: true,
-    own: true,
-  }),
+  "cluster.first.users.file": text(
+    "A file with the initial users, in the same format as cluster.first.users.",
+    null,
+    {
+      acts: true,
+      own: true,
+    },
+  ),
   "sasl.client.callback.handler.class": javaClass(
-    "The Java class that answers for a SASL client; Sluice runs no Java.",
+    "The Java callback handler class of a SASL client; Sluice does not run Java.",
     null,
   ),
   "sasl.enabled.mechanisms": list("The SASL mechanisms that a listener offers.", ["GSSAPI"], {
     update: "per-broker",
     acts: true,
   }),
-  "sasl.jaas.config": secret("The login of this side of a SASL connection, in JAAS form.", {
+  "sasl.jaas.config": secret("The JAAS login configuration for SASL connections.", {
     update: "per-broker",
     acts: true,
   }),
@@ -33,51 +38,54 @@ export const saslConfigs = {
   ], { update: "per-broker" }),
   "sasl.kerberos.service.name": text("The Kerberos name of the brokers.", null, { update: "per-broker" }),
   "sasl.kerberos.ticket.renew.jitter": double(
-    "The random part of the time at which a Kerberos ticket is renewed, as a fraction.",
+    "The random jitter of the Kerberos ticket renewal time, as a fraction.",
     0.05,
     { update: "per-broker" },
   ),
   "sasl.kerberos.ticket.renew.window.factor": double(
-    "How far into its life a Kerberos ticket is renewed, as a fraction.",
+    "The fraction of its lifetime after which a Kerberos ticket is renewed.",
     0.8,
     { update: "per-broker" },
   ),
   "sasl.login.callback.handler.class": javaClass(
-    "The Java class that answers for a login; Sluice runs no Java.",
+    "The Java callback handler class for logins; Sluice does not run Java.",
     null,
   ),
-  "sasl.login.class": javaClass("The Java class that logs in; Sluice runs no Java.", null),
+  "sasl.login.class": javaClass("The Java class that logs in; Sluice does not run Java.", null),
   "sasl.login.connect.timeout.ms": int(
-    "How long a connection to the identity provider may take to open.",
+    "The connect timeout for the identity provider.",
     null,
   ),
-  "sasl.login.read.timeout.ms": int("How long an answer of the identity provider may take.", null),
+  "sasl.login.read.timeout.ms": int("The read timeout for the identity provider.", null),
   "sasl.login.refresh.buffer.seconds": short(
-    "How long before its end a token is renewed at the latest.",
+    "The minimum time before its expiry at which a token is renewed.",
     300,
     { update: "per-broker" },
   ),
   "sasl.login.refresh.min.period.seconds": short(
-    "How long a token is kept at least before it is renewed.",
+    "The minimum time before a token is renewed.",
     60,
     { update: "per-broker" },
   ),
   "sasl.login.refresh.window.factor": double(
-    "How far into its life a token is renewed, as a fraction.",
+    "The fraction of its lifetime after which a token is renewed.",
     0.8,
     { update: "per-broker" },
   ),
   "sasl.login.refresh.window.jitter": double(
-    "The random part of the time at which a token is renewed, as a fraction.",
+    "The random jitter of the token renewal time, as a fraction.",
     0.05,
     { update: "per-broker" },
   ),
   "sasl.login.retry.backoff.max.ms": long(
-    "The longest wait between failed logins at the identity provider.",
+    "The maximum back-off between failed logins at the identity provider.",
     10_000,
   ),
-  "sasl.login.retry.backoff.ms": long("The first wait after a failed login at the identity provider.", 100),
-  "sasl.mechanism.controller.protocol": text("The SASL mechanism towards controllers.", "GSSAPI", {
+  "sasl.login.retry.backoff.ms": long(
+    "The initial back-off after a failed login at the identity provider.",
+    100,
+  ),
+  "sasl.mechanism.controller.protocol": text("The SASL mechanism for connections to controllers.", "GSSAPI", {
     acts: true,
   }),
   "sasl.mechanism.inter.broker.protocol": text("The SASL mechanism among brokers.", "GSSAPI", {
@@ -102,7 +110,7 @@ export const saslConfigs = {
     { min: 0, max: 3600 },
   ),
   "sasl.oauthbearer.assertion.claim.sub": text("The subject claim of assertions.", null),
-  "sasl.oauthbearer.assertion.file": text("A file with a ready assertion.", null),
+  "sasl.oauthbearer.assertion.file": text("A file with a pre-generated assertion.", null),
   "sasl.oauthbearer.assertion.private.key.file": text("The file with the key that signs assertions.", null),
   "sasl.oauthbearer.assertion.private.key.passphrase": secret(
     "The passphrase of the key that signs assertions.",
@@ -123,49 +131,57 @@ export const saslConfigs = {
     { acts: true },
   ),
   "sasl.oauthbearer.allow.unverified.audience": boolean(
-    "Whether tokens are taken although no expected audience is set.",
+    "Whether tokens are accepted when no expected audience is set.",
     false,
     { acts: true },
   ),
   "sasl.oauthbearer.allow.unverified.issuer": boolean(
-    "Whether tokens are taken although no expected issuer is set.",
+    "Whether tokens are accepted when no expected issuer is set.",
     false,
     { acts: true },
   ),
-  "sasl.oauthbearer.expected.audience": list("The audiences of which a token must name one.", [], {
-    acts: true,
-  }),
-  "sasl.oauthbearer.expected.issuer": text("The issuer that a token must name.", null, { acts: true }),
+  "sasl.oauthbearer.expected.audience": list(
+    "The accepted audiences; a token must have at least one of them.",
+    [],
+    {
+      acts: true,
+    },
+  ),
+  "sasl.oauthbearer.expected.issuer": text("The issuer that a token must have.", null, { acts: true }),
   "sasl.oauthbearer.jwks.endpoint.refresh.ms": long(
     "How often the identity provider's keys are fetched.",
     3_600_000,
     { acts: true },
   ),
   "sasl.oauthbearer.jwks.endpoint.retry.backoff.max.ms": long(
-    "The longest wait between failed fetches of keys.",
+    "The maximum back-off between failed fetches of keys.",
     10_000,
     { acts: true },
   ),
   "sasl.oauthbearer.jwks.endpoint.retry.backoff.ms": long(
-    "The first wait after a failed fetch of keys.",
+    "The initial back-off after a failed fetch of keys.",
     100,
     { acts: true },
   ),
-  "sasl.oauthbearer.jwks.endpoint.url": text("Where the identity provider's keys are.", null, { acts: true }),
+  "sasl.oauthbearer.jwks.endpoint.url": text("The URL of the identity provider's keys (JWKS).", null, {
+    acts: true,
+  }),
   "sasl.oauthbearer.jwt.retriever.class": javaClass(
-    "The Java class that fetches tokens; Sluice runs no Java.",
+    "The Java class that fetches tokens; Sluice does not run Java.",
     "org.apache.kafka.common.security.oauthbearer.DefaultJwtRetriever",
   ),
   "sasl.oauthbearer.jwt.validator.class": javaClass(
-    "The Java class that checks tokens; Sluice runs no Java.",
+    "The Java class that checks tokens; Sluice does not run Java.",
     "org.apache.kafka.common.security.oauthbearer.DefaultJwtValidator",
   ),
-  "sasl.oauthbearer.scope": text("The scope asked of the identity provider.", null, { acts: true }),
+  "sasl.oauthbearer.scope": text("The scope requested from the identity provider.", null, { acts: true }),
   "sasl.oauthbearer.scope.claim.name": text("The claim with a token's scope.", "scope"),
   "sasl.oauthbearer.sub.claim.name": text("The claim with a token's user.", "sub", { acts: true }),
-  "sasl.oauthbearer.token.endpoint.url": text("Where tokens are fetched.", null, { acts: true }),
+  "sasl.oauthbearer.token.endpoint.url": text("The URL of the identity provider's token endpoint.", null, {
+    acts: true,
+  }),
   "sasl.server.callback.handler.class": javaClass(
-    "The Java class that answers for a SASL server; Sluice runs no Java.",
+    "The Java callback handler class of a SASL server; Sluice does not run Java.",
     null,
   ),
   "sasl.server.max.receive.size": int(

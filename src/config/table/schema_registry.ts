@@ -25,7 +25,7 @@ export const schemaRegistryConfigs = {
     { choices: COMPATIBILITY_LEVELS, anyCase: true, acts: true, own: true },
   ),
   "schema.providers.avro.validate.defaults": boolean(
-    "Whether a new Avro schema is refused when a field's default value is not of its type.",
+    "Whether a new Avro schema is rejected when a field's default value is not of its type.",
     false,
     { acts: true, own: true },
   ),
@@ -35,13 +35,18 @@ export const schemaRegistryConfigs = {
     { min: 100, acts: true, own: true },
   ),
   "schema.job.max.memory.bytes": long(
-    "How much memory such a job may take in its helper process.",
+    "The memory limit of a schema job in its helper process.",
     268_435_456,
     { min: 33_554_432, acts: true, own: true },
   ),
   "schema.registry.topic.replication.factor": short(
     "How many replicas the topic _schemas is created with.",
     3,
-    { min: 1, acts: true, own: true, differs: "No more than the live brokers; raised as brokers join." },
+    {
+      min: 1,
+      acts: true,
+      own: true,
+      differs: "Capped at the number of live brokers, and raised as brokers join.",
+    },
   ),
 } as const;

@@ -4,7 +4,8 @@ import { authorizer, principals } from "../rules.ts";
 import { boolean, choice, javaClass, list, long, secret, text } from "../definition.ts";
 
 const STORE_TYPE =
-  "Sluice finds out whether a file is PEM, PKCS12 or JKS; PEM is refused when the file is another.";
+  "Sluice detects whether a file is PEM, PKCS12 or JKS; the type PEM is rejected for a file in another " +
+  "format.";
 
 export const securityConfigs = {
   "authorizer.class.name": text(
@@ -18,20 +19,23 @@ export const securityConfigs = {
     { rule: principals, acts: true, own: true },
   ),
   "allow.everyone.if.no.acl.found": boolean(
-    "Whether everybody may do everything with a resource without any ACL.",
+    "Whether all users have full access to a resource that has no ACL.",
     false,
     { acts: true, own: true },
   ),
   "principal.builder.class": javaClass(
-    "The Java class that names the user of a connection; Sluice runs no Java.",
+    "The Java class that builds the principal of a connection; Sluice does not run Java.",
     "org.apache.kafka.common.security.authenticator.DefaultKafkaPrincipalBuilder",
     { update: "per-broker" },
   ),
-  "security.providers": text("Java classes that add security algorithms; Sluice runs no Java.", null),
+  "security.providers": text("Java classes that add security algorithms; Sluice does not run Java.", null),
   "connections.max.reauth.ms": long("How long a SASL login lasts; 0 sets no limit.", 0, { acts: true }),
-  "delegation.token.secret.key": secret("The secret key of delegation tokens; without it there are none.", {
-    acts: true,
-  }),
+  "delegation.token.secret.key": secret(
+    "The secret key of delegation tokens; without it they are disabled.",
+    {
+      acts: true,
+    },
+  ),
   "delegation.token.expiry.check.interval.ms": long(
     "How often expired delegation tokens are removed.",
     3_600_000,
@@ -48,11 +52,11 @@ export const securityConfigs = {
   }),
   "ssl.allow.dn.changes": boolean("Whether a new certificate may have another subject.", false),
   "ssl.allow.san.changes": boolean("Whether a new certificate may lack names that the old one had.", false),
-  "ssl.cipher.suites": list("The cipher suites that are allowed; empty allows the runtime's.", [], {
+  "ssl.cipher.suites": list("The allowed cipher suites; empty uses the runtime's defaults.", [], {
     update: "per-broker",
     acts: true,
   }),
-  "ssl.client.auth": choice("Whether clients must, may or need not have a certificate.", "none", {
+  "ssl.client.auth": choice("Whether a client certificate is required, requested or not used.", "none", {
     choices: ["required", "requested", "none"],
     update: "per-broker",
     acts: true,
@@ -62,13 +66,17 @@ export const securityConfigs = {
     acts: true,
   }),
   "ssl.endpoint.identification.algorithm": text(
-    "How a server's name is compared with its certificate; empty does not compare.",
+    "The algorithm that verifies a server's host name against its certificate; empty disables the check.",
     "https",
     { update: "per-broker", acts: true },
   ),
-  "ssl.engine.factory.class": javaClass("The Java class that makes TLS engines; Sluice runs no Java.", null, {
-    update: "per-broker",
-  }),
+  "ssl.engine.factory.class": javaClass(
+    "The Java class that makes TLS engines; Sluice does not run Java.",
+    null,
+    {
+      update: "per-broker",
+    },
+  ),
   "ssl.key.password": secret("The password of the private key.", { update: "per-broker", acts: true }),
   "ssl.keymanager.algorithm": text("The Java algorithm that picks keys.", "SunX509", {
     update: "per-broker",

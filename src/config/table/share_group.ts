@@ -4,28 +4,28 @@ import { boolean, int, list, short, text } from "../definition.ts";
 
 export const shareGroupConfigs = {
   "errors.deadletterqueue.auto.create.topics.enable": boolean(
-    "Whether topics for the records that share groups give up are created when they are missing.",
+    "Whether missing dead letter topics of share groups are created automatically.",
     false,
     { update: "cluster-wide" },
   ),
   "errors.deadletterqueue.topic.name.prefix": text(
-    "How the names of topics for dead letters begin.",
+    "The required name prefix of dead letter topics.",
     "dlq.",
     { update: "cluster-wide" },
   ),
   "group.share.assignor.offload.enable": boolean(
-    "Whether assignments of share groups are computed beside the coordinator.",
+    "Whether assignments of share groups are computed in the background.",
     true,
     { internal: true, update: "cluster-wide" },
   ),
   "group.share.dlq.manager.class.name": text(
-    "The Java class that writes dead letters; Sluice runs no Java.",
+    "The Java class that writes dead letters; Sluice does not run Java.",
     "org.apache.kafka.server.share.dlq.DefaultShareGroupDLQManager",
     { internal: true },
   ),
   "group.share.assignors": list("The server-side assignors of share groups.", ["simple"]),
   "group.share.assignment.interval.ms": int(
-    "The least time between two assignments of a share group.",
+    "The minimum time between two assignments of a share group.",
     1000,
     { min: 0, update: "cluster-wide" },
   ),
@@ -35,7 +35,7 @@ export const shareGroupConfigs = {
   "group.share.max.assignment.interval.ms": int("The longest assignment interval of a group.", 15_000, {
     min: 0,
   }),
-  "group.share.delivery.count.limit": int("How many times a record is handed out before it is given up.", 5, {
+  "group.share.delivery.count.limit": int("The maximum number of delivery attempts for a record.", 5, {
     min: 2,
     max: 10,
   }),
@@ -48,7 +48,7 @@ export const shareGroupConfigs = {
     max: 25,
   }),
   "group.share.heartbeat.interval.ms": int(
-    "The heartbeat interval that share group members are given.",
+    "The heartbeat interval of share group members.",
     5000,
     { min: 1 },
   ),
@@ -59,19 +59,21 @@ export const shareGroupConfigs = {
     min: 1,
   }),
   "group.share.session.timeout.ms": int(
-    "How long a share group member may be silent before it is removed.",
+    "The session timeout of share group members.",
     45_000,
     { min: 1 },
   ),
   "group.share.min.session.timeout.ms": int("The shortest session timeout of a group.", 45_000, { min: 1 }),
   "group.share.max.session.timeout.ms": int("The longest session timeout of a group.", 60_000, { min: 1 }),
   "group.share.initialize.retry.interval.ms": int(
-    "How long a failed start of a partition's share state waits before the next try.",
+    "The back-off before a failed initialization of a partition's share state is retried.",
     30_000,
     { min: 1, internal: true },
   ),
   "group.share.max.size": int("How many members a share group may have.", 200, { min: 1, max: 1000 }),
-  "group.share.max.share.sessions": int("How many share sessions a broker remembers.", 2000, { min: 1 }),
+  "group.share.max.share.sessions": int("The maximum number of share sessions that a broker caches.", 2000, {
+    min: 1,
+  }),
   "group.share.partition.max.record.locks": int(
     "How many records of a partition may be locked at the same time.",
     2000,
@@ -86,12 +88,12 @@ export const shareGroupConfigs = {
     max: 10_000,
   }),
   "group.share.persister.class.name": text(
-    "The Java class that stores share state; Sluice runs no Java.",
+    "The Java class that stores share state; Sluice does not run Java.",
     "org.apache.kafka.server.share.persister.DefaultStatePersister",
     { internal: true },
   ),
   "group.share.record.lock.duration.ms": int(
-    "How long a consumer may hold a record before it is handed out again.",
+    "How long a record stays locked for a consumer before it is delivered again.",
     30_000,
     { min: 1000, max: 3_600_000 },
   ),
@@ -104,7 +106,7 @@ export const shareGroupConfigs = {
     max: 3_600_000,
   }),
   "share.coordinator.append.linger.ms": int(
-    "How long the share coordinator gathers records before it writes them; -1 lets it choose.",
+    "How long the share coordinator batches records before it writes them; -1 is adaptive.",
     -1,
     { min: -1 },
   ),
@@ -114,7 +116,7 @@ export const shareGroupConfigs = {
     { min: 524_288, update: "cluster-wide" },
   ),
   "share.coordinator.cold.partition.snapshot.interval.ms": int(
-    "How long a quiet partition's share state waits for a snapshot.",
+    "The snapshot interval for the share state of an idle partition.",
     300_000,
     { min: 1, internal: true },
   ),
@@ -129,12 +131,12 @@ export const shareGroupConfigs = {
     { min: 0, max: 500 },
   ),
   "share.coordinator.state.topic.compression.codec": int(
-    "The codec number of batches in __share_group_state; 0 is none.",
+    "The compression codec id of batches in __share_group_state; 0 is none.",
     0,
   ),
   "share.coordinator.state.topic.min.isr": short("The min.insync.replicas of __share_group_state.", 2, {
     min: 1,
-    differs: "No more than the topic's replicas.",
+    differs: "Capped at the topic's replication factor.",
   }),
   "share.coordinator.state.topic.num.partitions": int(
     "How many partitions __share_group_state is created with.",
@@ -142,14 +144,14 @@ export const shareGroupConfigs = {
     { min: 1 },
   ),
   "share.coordinator.state.topic.prune.interval.ms": int(
-    "How often share state that nobody needs is removed.",
+    "How often obsolete share state is removed.",
     300_000,
     { min: 1, internal: true },
   ),
   "share.coordinator.state.topic.replication.factor": short(
     "How many replicas __share_group_state is created with.",
     3,
-    { min: 1, acts: true, differs: "No more than the live brokers; raised as brokers join." },
+    { min: 1, acts: true, differs: "Capped at the number of live brokers, and raised as brokers join." },
   ),
   "share.coordinator.state.topic.segment.bytes": int(
     "The segment size of __share_group_state.",
@@ -157,7 +159,7 @@ export const shareGroupConfigs = {
     { min: 1 },
   ),
   "share.coordinator.threads": int(
-    "How many threads run share coordinators; Sluice has one loop and takes the value as given.",
+    "How many threads run share coordinators; Sluice has one event loop and ignores the value.",
     1,
     { min: 1 },
   ),

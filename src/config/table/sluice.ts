@@ -15,17 +15,20 @@ export const sluiceConfigs = {
     { acts: true, own: true },
   ),
   "cluster.id": text(
-    "The id of the cluster that this node founds; unless set, it follows from controller.quorum.voters or is random.",
+    "The id of a new cluster that this node creates. Default: derived from controller.quorum.voters, or " +
+      "random.",
     null,
     { acts: true, own: true },
   ),
   "controller.listen": text(
-    "The host:port where other nodes reach this node's controller, when listeners does not say it; unless set, the host of the first listener and a free port that is kept.",
+    "The host:port of this node's controller, if listeners has no controller listener. Default: the host " +
+      "of the first listener and a free port, which is reused on restart.",
     null,
     { acts: true, own: true },
   ),
   "rebalance.mode": choice(
-    "When the cluster balances replicas automatically: never (off), after a broker has joined or left for good (join), or always.",
+    "When the cluster balances replicas automatically: never (off), after a broker has joined or left " +
+      "permanently (join), or always.",
     "join",
     { choices: ["off", "join", "always"], update: "cluster-wide", acts: true, own: true },
   ),
@@ -40,17 +43,19 @@ export const sluiceConfigs = {
     { min: 1, acts: true, own: true },
   ),
   "rebalance.throttle.bytes.per.second": long(
-    "How many bytes a second a broker fetches for new replicas; -1 sets no limit.",
+    "The bytes per second that a broker fetches for new replicas; -1 sets no limit.",
     52_428_800,
     { min: 1, orElse: -1, update: "cluster-wide", acts: true, own: true },
   ),
   "controller.seat.timeout.ms": long(
-    "How long a controller may be silent before another node replaces it as a voter, where controllers become voters automatically; 0 means for ever.",
+    "How long a controller may be unreachable before another node replaces it as a voter, if controllers " +
+      "become voters automatically; 0 disables this.",
     600_000,
     { min: 0, acts: true, own: true },
   ),
   "log.dir.slow.ms": long(
-    "How long a sync of a log directory may take before replicas on other brokers lead instead; 0 means for ever.",
+    "How long an fsync in a log directory may take before leadership moves to other brokers; 0 disables " +
+      "this.",
     5_000,
     { min: 0, update: "cluster-wide", acts: true, own: true },
   ),
@@ -60,17 +65,20 @@ export const sluiceConfigs = {
     { min: 0, update: "cluster-wide", acts: true, own: true },
   ),
   "leader.rebalance.delay.ms": long(
-    "How long after preferred replicas are back in sync they lead again, if auto.leader.rebalance.enable is set.",
+    "The delay before preferred replicas that are back in sync become leaders again, if " +
+      "auto.leader.rebalance.enable is set.",
     10_000,
     { min: 0, acts: true, own: true },
   ),
   "gossip.enable": boolean(
-    "Whether nodes monitor each other over UDP, on the port numbers of the listeners between brokers, so that one that freezes or loses its network is replaced in about a second.",
+    "Whether nodes monitor each other over UDP, on the port numbers of the inter-broker listeners. A node " +
+      "that freezes or loses its network is then replaced in about a second.",
     true,
     { acts: true, own: true },
   ),
   "broker.cores": text(
-    "How many brokers `sluice broker` runs on this machine, each in a process of its own, or all for one a processor. Internal topics then have one replica a machine.",
+    "How many brokers `sluice broker` runs on this machine, each in its own process; all means one per " +
+      "core. Internal topics then have one replica per machine.",
     "1",
     { rule: coreCount, acts: true, own: true },
   ),
@@ -78,23 +86,29 @@ export const sluiceConfigs = {
     acts: true,
     own: true,
   }),
-  "logging.level": choice("The least severe messages that are written.", "info", {
+  "logging.level": choice("The minimum level of log messages.", "info", {
     choices: ["trace", "debug", "info", "warning", "error"],
     acts: true,
     own: true,
   }),
-  "logging.format": choice("Whether messages are written as text or as JSON, one object a line.", "text", {
-    choices: ["text", "json"],
-    acts: true,
-    own: true,
-  }),
+  "logging.format": choice(
+    "Whether log messages are written as text or as JSON, one object per line.",
+    "text",
+    {
+      choices: ["text", "json"],
+      acts: true,
+      own: true,
+    },
+  ),
   "log.reserved.disk.bytes": long(
-    "How much free space of each log directory's disk is reserved, but at most a twentieth of the disk; below it producers are refused. 0 for none.",
+    "The free space reserved on the disk of each log directory, capped at 5% of the disk. Below it, " +
+      "produce requests are rejected; 0 disables this.",
     67_108_864,
     { min: 0, update: "cluster-wide", own: true, acts: true },
   ),
   "queued.max.response.bytes": long(
-    "How many bytes of responses may wait for clients that do not read them; beyond it the longest waiting connections are closed. -1 sets no limit.",
+    "The total bytes of responses that may be queued for slow clients. Above it, the connections that " +
+      "have waited longest are closed; -1 sets no limit.",
     -1,
     { min: 0, orElse: -1, own: true, acts: true },
   ),
@@ -104,7 +118,8 @@ export const sluiceConfigs = {
     { min: 0, own: true, acts: true },
   ),
   "log.max.decompressed.batch.bytes": int(
-    "The most that a record batch may take without compression; producers are told to send fewer records at once.",
+    "The maximum uncompressed size of a record batch. Producers of larger batches get an error that tells " +
+      "them to split the batch.",
     67_108_864,
     { min: 1, max: 268_435_456, update: "cluster-wide", own: true, acts: true },
   ),
@@ -114,17 +129,18 @@ export const sluiceConfigs = {
     { min: 0, max: 100, orElse: -1, update: "cluster-wide", own: true, acts: true },
   ),
   "stream.deploy.enable": boolean(
-    "Whether this broker runs the stream programs that are deployed to its cluster: code of users, on this machine.",
+    "Whether this broker runs the stream programs deployed to its cluster. They execute user code on this " +
+      "machine.",
     false,
     { acts: true, own: true },
   ),
   "stream.deploy.max.memory.bytes": long(
-    "How much memory the process of a deployed program may take before it is ended.",
+    "The memory limit of a deployed program; its process is killed above it.",
     1_073_741_824,
     { min: 134_217_728, acts: true, own: true },
   ),
   "stream.deploy.max.busy.ms": long(
-    "How much processor time a deployed program may take without giving others a turn before it is ended.",
+    "How much CPU time a deployed program may use without yielding to its event loop before it is killed.",
     10_000,
     { min: 1_000, acts: true, own: true },
   ),

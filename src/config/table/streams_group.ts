@@ -4,34 +4,38 @@ import { boolean, int, INT_MAX, javaClass, list, long } from "../definition.ts";
 
 export const streamsGroupConfigs = {
   "group.streams.acceptable.recovery.lag": long(
-    "How many records a copy of a task's state may lack and still count as caught up.",
+    "The maximum lag, in records, at which a replica of a task's state counts as caught up.",
     10_000,
     { min: 0, internal: true },
   ),
   "group.streams.assignor.offload.enable": boolean(
-    "Whether assignments of streams groups are computed beside the coordinator.",
+    "Whether assignments of streams groups are computed in the background.",
     true,
     { internal: true, update: "cluster-wide" },
   ),
   "group.streams.assignors": list("The assignors that streams groups may use; the first is the default.", [
     "sticky",
   ]),
-  "group.streams.max.warmup.replicas": int("The most warm-up copies of a group.", 20, {
-    min: 0,
-    internal: true,
-  }),
+  "group.streams.max.warmup.replicas": int(
+    "The maximum number of warm-up replicas that a group may set.",
+    20,
+    {
+      min: 0,
+      internal: true,
+    },
+  ),
   "group.streams.min.task.offset.interval.ms": int(
-    "The smallest interval at which members may be asked for the offsets of their tasks.",
+    "The shortest task offset interval that a group may set.",
     15_000,
     { min: 1, internal: true },
   ),
   "group.streams.num.warmup.replicas": int(
-    "How many copies of tasks' states a streams group prepares at the same time before tasks move.",
+    "How many warm-up replicas a streams group may restore at the same time before tasks move.",
     2,
     { min: 0, internal: true },
   ),
   "group.streams.rack.aware.assignment.tags": list(
-    "The client tags by which standby copies of a task are kept apart.",
+    "The client tags used to spread the standby replicas of a task.",
     [],
   ),
   "group.streams.task.offset.interval.ms": int(
@@ -44,7 +48,7 @@ export const streamsGroupConfigs = {
     null,
   ),
   "group.streams.assignment.interval.ms": int(
-    "The least time between two assignments of a streams group.",
+    "The minimum time between two assignments of a streams group.",
     1000,
     { min: 0, update: "cluster-wide" },
   ),
@@ -55,7 +59,7 @@ export const streamsGroupConfigs = {
     min: 0,
   }),
   "group.streams.heartbeat.interval.ms": int(
-    "The heartbeat interval that streams group members are given.",
+    "The heartbeat interval of streams group members.",
     5000,
     { min: 1 },
   ),
@@ -66,7 +70,7 @@ export const streamsGroupConfigs = {
     min: 1,
   }),
   "group.streams.session.timeout.ms": int(
-    "How long a streams group member may be silent before it is removed.",
+    "The session timeout of streams group members.",
     45_000,
     { min: 1 },
   ),
@@ -83,5 +87,9 @@ export const streamsGroupConfigs = {
     0,
     { min: 0 },
   ),
-  "group.streams.max.standby.replicas": int("The most standby copies of a group.", 2, { min: 0 }),
+  "group.streams.max.standby.replicas": int(
+    "The maximum number of standby replicas that a group may set.",
+    2,
+    { min: 0 },
+  ),
 } as const;

@@ -12,7 +12,7 @@ export const topicConfigs = {
   "compression.zstd.level": follows("compression.zstd.level"),
   "delete.retention.ms": follows("log.cleaner.delete.retention.ms"),
   "errors.deadletterqueue.group.enable": boolean(
-    "Whether share groups may put the records that they give up into this topic.",
+    "Whether share groups may use this topic as a dead letter topic.",
     false,
   ),
   "file.delete.delay.ms": follows("log.segment.delete.delay.ms"),
@@ -32,7 +32,7 @@ export const topicConfigs = {
     internal: true,
   }),
   "leader.replication.throttled.replicas": list(
-    "The replicas whose leader throttles what it serves them, as partition:broker pairs; * means all.",
+    "The replicas that are throttled on the leader side, as partition:broker pairs; * means all.",
     [],
     { rule: throttledReplicas, acts: true },
   ),
@@ -51,12 +51,13 @@ export const topicConfigs = {
   "remote.copy.lag.bytes": follows("log.remote.copy.lag.bytes"),
   "remote.copy.lag.ms": follows("log.remote.copy.lag.ms"),
   "remote.log.copy.disable": boolean(
-    "Whether copying to remote storage is stopped while what is there stays readable.",
+    "Whether copying to remote storage is disabled. Existing remote segments stay readable.",
     false,
     { acts: true },
   ),
   "remote.log.delete.on.disable": boolean(
-    "Whether turning remote storage off deletes what is there; only then it can be turned off.",
+    "Whether disabling remote storage deletes the remote segments. It must be true to disable remote " +
+      "storage.",
     false,
     { acts: true },
   ),
@@ -71,7 +72,7 @@ export const topicConfigs = {
     doc:
       "How much of the disk, in percent, the partitions of this topic may fill together on a broker; -1 sets no limit.",
   }),
-  "retention.ms": long("How long records are kept; -1 keeps them for ever.", 604_800_000, {
+  "retention.ms": long("How long records are kept; -1 keeps them forever.", 604_800_000, {
     min: -1,
     broker: "log.retention.ms",
     acts: true,
@@ -79,14 +80,18 @@ export const topicConfigs = {
   "segment.bytes": follows("log.segment.bytes"),
   "segment.index.bytes": follows("log.index.size.max.bytes"),
   "segment.jitter.ms": long(
-    "The most time taken off segment.ms at random, so that partitions do not all roll at once.",
+    "The maximum random jitter subtracted from segment.ms, so that partitions do not all roll at once.",
     0,
     { min: 0, broker: "log.roll.jitter.ms", acts: true },
   ),
-  "segment.ms": long("The age at which a segment ends even if it is not full.", 604_800_000, {
-    min: 1,
-    broker: "log.roll.ms",
-    acts: true,
-  }),
+  "segment.ms": long(
+    "The age at which a new segment is rolled, even if the current one is not full.",
+    604_800_000,
+    {
+      min: 1,
+      broker: "log.roll.ms",
+      acts: true,
+    },
+  ),
   "unclean.leader.election.enable": follows("unclean.leader.election.enable"),
 } as const;

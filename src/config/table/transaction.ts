@@ -13,22 +13,23 @@ export const transactionConfigs = {
     { acts: true, min: 1 },
   ),
   "transaction.abort.timed.out.transaction.cleanup.interval.ms": int(
-    "How often transactions past their timeout are looked for and aborted.",
+    "How often the broker checks for timed-out transactions and aborts them.",
     10_000,
     { acts: true, min: 1 },
   ),
   "transaction.remove.expired.transaction.cleanup.interval.ms": int(
-    "How often expired transactional ids are looked for.",
+    "How often the broker checks for expired transactional ids.",
     3_600_000,
     { acts: true, min: 1 },
   ),
   "transaction.partition.verification.enable": boolean(
-    "Whether the broker asks the coordinator before it appends to a partition for a transaction.",
+    "Whether the broker verifies with the coordinator that a partition is in the transaction before it " +
+      "appends.",
     true,
     { acts: true, update: "cluster-wide" },
   ),
   "transaction.two.phase.commit.enable": boolean(
-    "Whether a client may leave transactions open for an outside coordinator.",
+    "Whether clients may use two-phase commit with an external coordinator.",
     false,
   ),
   "transaction.state.log.load.buffer.size": int(
@@ -39,7 +40,7 @@ export const transactionConfigs = {
   "transaction.state.log.min.isr": int("The min.insync.replicas of __transaction_state.", 2, {
     acts: true,
     min: 1,
-    differs: "No more than the topic's replicas.",
+    differs: "Capped at the topic's replication factor.",
   }),
   "transaction.state.log.num.partitions": int(
     "How many partitions __transaction_state is created with.",
@@ -49,19 +50,19 @@ export const transactionConfigs = {
   "transaction.state.log.replication.factor": short(
     "How many replicas __transaction_state is created with.",
     3,
-    { min: 1, acts: true, differs: "No more than the live brokers; raised as brokers join." },
+    { min: 1, acts: true, differs: "Capped at the number of live brokers, and raised as brokers join." },
   ),
   "transaction.state.log.segment.bytes": int("The segment size of __transaction_state.", 104_857_600, {
     acts: true,
     min: 1,
   }),
   "add.partitions.to.txn.retry.backoff.ms": int(
-    "How long the broker waits before it asks again whether a partition is in a transaction.",
+    "The back-off before the broker retries to verify that a partition is in a transaction.",
     20,
     { acts: true, min: 1 },
   ),
   "add.partitions.to.txn.retry.backoff.max.ms": int(
-    "How long the broker goes on asking whether a partition is in a transaction before it gives up.",
+    "How long the broker retries to verify that a partition is in a transaction.",
     100,
     { acts: true, min: 0 },
   ),

@@ -101,7 +101,7 @@ function planUpdate(
       `Invalid update version ${level} for feature ${feature}. ${why}`,
     );
   if (updates.filter((other) => other.feature === feature).length > 1) {
-    return refuse(ErrorCode.INVALID_REQUEST, `The feature ${feature} is there more than once.`);
+    return refuse(ErrorCode.INVALID_REQUEST, `Duplicate feature ${feature}.`);
   }
   if (feature === KRAFT_VERSION) return kraftProblem(controller, level, invalid);
   const current = feature === METADATA_VERSION ? metadataVersionOf(image) : image.features.get(feature) ?? 0;

@@ -40,7 +40,7 @@ export function envelopeHandler(controller: ControllerContext, handlers: readonl
       return { errorCode: ErrorCode.NONE, responseData: writer.written.subarray(4) };
     } catch (error) {
       if (!(error instanceof DecodeError)) throw error;
-      controller.logger.warn("refused a forwarded request", { reason: error.message });
+      controller.logger.warn("rejected a forwarded request", { reason: error.message });
       return { errorCode: ErrorCode.INVALID_REQUEST };
     }
   }, { needs: controller.access.onCluster(ClusterRight.CLUSTER_ACTION) });

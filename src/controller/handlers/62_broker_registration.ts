@@ -32,7 +32,10 @@ export function brokerRegistrationHandler(controller: ControllerContext): Handle
     if (isRefusal(outcome)) {
       if (outcome.errorCode !== ErrorCode.NOT_CONTROLLER && outcome.message !== told.get(id)) {
         told.set(id, outcome.message);
-        controller.logger.warn("refused to register a broker", { broker: id, reason: outcome.message });
+        controller.logger.warn("rejected the registration of a broker", {
+          broker: id,
+          reason: outcome.message,
+        });
       }
       return { errorCode: outcome.errorCode };
     }
@@ -62,7 +65,10 @@ async function register(
     const outcome = await controller.write<number | null>((at) => {
       // The process of this request may have ended, and then must not replace a newer one.
       if (connection.closed) {
-        return refuse(ErrorCode.DUPLICATE_BROKER_REGISTRATION, "The process that asked is gone.");
+        return refuse(
+          ErrorCode.DUPLICATE_BROKER_REGISTRATION,
+          "The process that sent the request has exited.",
+        );
       }
       // This controller may have become active after the others were checked.
       if (at.nowMs < untilMs && !areOthersKnown(controller, request)) return NOTHING;
@@ -169,7 +175,7 @@ function registrationRecords(
   const problem = requestProblem(controller, request) ?? featureProblem(image.features, request);
   if (problem !== null) return problem;
   if (before === undefined && !request.joins && isRemoved(image, request.brokerId)) {
-    const message = `Node ${request.brokerId} was taken out of the cluster, and has not been told to join.`;
+    const message = `Node ${request.brokerId} was removed from the cluster and was not started with --join.`;
     return refuse(ErrorCode.BROKER_ID_NOT_REGISTERED, message);
   }
   const isHeard = before !== undefined && !isSameProcess && !before.inControlledShutdown &&
@@ -178,7 +184,7 @@ function registrationRecords(
   if (isHeard && !predecessor!.isGone) {
     return refuse(
       ErrorCode.DUPLICATE_BROKER_REGISTRATION,
-      `Another broker is registered with id ${request.brokerId}, and alive.`,
+      `Another running broker is registered with id ${request.brokerId}.`,
     );
   }
   const stoppedCleanly = before !== undefined && hasEverything(before, request.previousBrokerEpoch);
@@ -231,7 +237,7 @@ function requestProblem({ meta }: ControllerContext, request: BrokerRegistration
     return refuse(ErrorCode.INVALID_REGISTRATION, "The incarnation id is zero.");
   }
   if (new Set(logDirs).size < logDirs.length) {
-    return refuse(ErrorCode.INVALID_REGISTRATION, "A log directory is there more than once.");
+    return refuse(ErrorCode.INVALID_REGISTRATION, "Duplicate log directory.");
   }
   // The first hundred ids have special meanings such as "unassigned" and "lost" (KIP-858).
   if (logDirs.some(isReserved)) {

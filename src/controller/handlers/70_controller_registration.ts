@@ -14,7 +14,7 @@ export function controllerRegistrationHandler(controller: ControllerContext): Ha
     const { controllerId, incarnationId, listeners, features, joins } = request;
     const outcome = await controller.write(({ view, image }) => {
       if (view.metadataVersion < MetadataVersion.V3_7_IV0) {
-        const message = "The metadata.version does not know registrations of controllers.";
+        const message = "The current metadata.version does not support controller registration.";
         return refuse(ErrorCode.UNSUPPORTED_VERSION, message);
       }
       const data = { controllerId, incarnationId, zkMigrationReady: false, endPoints: listeners, features };

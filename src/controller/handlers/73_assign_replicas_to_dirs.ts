@@ -24,7 +24,10 @@ export function assignReplicasToDirsHandler(controller: ControllerContext): Hand
   return handler(assignReplicasToDirs, async (request) => {
     const outcome = await controller.write((at) => {
       if (at.view.metadataVersion < MetadataVersion.V3_7_IV2) {
-        return refuse(ErrorCode.UNSUPPORTED_VERSION, "The metadata.version does not know directories.");
+        return refuse(
+          ErrorCode.UNSUPPORTED_VERSION,
+          "The current metadata.version does not support directory assignment.",
+        );
       }
       return at.view.staleBroker(request.brokerId, request.brokerEpoch) ?? plan(at, request);
     });

@@ -17,7 +17,7 @@ export function addRaftVoterHandler(controller: ControllerContext): Handler {
       // A controller that joins automatically does not wait for the commit (KIP-1186); an administrator's tool does.
       if (!request.ackWhenCommitted) {
         const errorMessage =
-          `Node ${request.voterId} was taken out of the cluster, and has not been told to join.`;
+          `Node ${request.voterId} was removed from the cluster and was not started with --join.`;
         return { errorCode: ErrorCode.INVALID_REQUEST, errorMessage };
       }
       await controller.write(({ image }) => ({ records: letIn(image, request.voterId), result: null }));

@@ -13,7 +13,10 @@ export function unregisterControllerHandler(controller: ControllerContext): Hand
   return handler(unregisterController, async ({ controllerId }) => {
     const outcome = await controller.write(({ view, image }) => {
       if (view.metadataVersion < MetadataVersion.V4_4_IV2) {
-        return refuse(ErrorCode.UNSUPPORTED_VERSION, "The metadata.version does not know this.");
+        return refuse(
+          ErrorCode.UNSUPPORTED_VERSION,
+          "The current metadata.version does not support unregistering controllers.",
+        );
       }
       if (controllerId === controller.meta.nodeId) {
         return refuse(ErrorCode.INVALID_REQUEST, "The active controller cannot be unregistered.");

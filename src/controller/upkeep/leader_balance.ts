@@ -46,7 +46,7 @@ export function leaderBalance(controller: ControllerContext): UpkeepTask {
         count = records.length;
         return { records, result: null };
       });
-      if (count > 0) logger.info("gave leadership back to preferred replicas", { partitions: count });
+      if (count > 0) logger.info("moved leadership back to preferred replicas", { partitions: count });
       return count === MAX_ELECTIONS ? 0 : null;
     },
   };

@@ -30,7 +30,9 @@ export function uncleanElections(controller: ControllerContext): UpkeepTask {
         count = records.length;
         return { records, result: null };
       });
-      if (count > 0) controller.logger.warn("elected leaders that may lack records", { partitions: count });
+      if (count > 0) {
+        controller.logger.warn("held an unclean leader election; records may be lost", { partitions: count });
+      }
       return count === MAX_ELECTIONS ? 0 : null;
     },
   };

@@ -71,7 +71,7 @@ export class VoterSeats implements UpkeepTask {
   async #seat({ id, directoryId }: ReplicaProgress): Promise<boolean> {
     const { endpoints } = this.#controller.quorum.image.controllers.get(id)!;
     const voter = { id, directoryId, endpoints, ...SUPPORTED_KRAFT_VERSIONS };
-    return await this.#ask(id, "gave a silent controller's seat to another node", {
+    return await this.#ask(id, "replaced an unreachable voter with another node", {
       type: "addVoter",
       voter,
       timeoutMs: REQUEST_TIMEOUT_MS,
@@ -80,7 +80,7 @@ export class VoterSeats implements UpkeepTask {
   }
 
   async #remove({ id, directoryId }: ReplicaProgress): Promise<boolean> {
-    return await this.#ask(id, "took the seat of a controller that has been silent for long", {
+    return await this.#ask(id, "removed a voter that has been unreachable for too long", {
       type: "removeVoter",
       voterKey: { id, directoryId },
       timeoutMs: REQUEST_TIMEOUT_MS,
@@ -95,7 +95,7 @@ export class VoterSeats implements UpkeepTask {
     const { quorum, logger } = this.#controller;
     const { reply: { errorCode } } = await quorum.request(request);
     if (errorCode === ErrorCode.NONE) logger.warn(what, { controller: id });
-    else {logger.debug("could not change who votes yet", {
+    else {logger.debug("cannot change the voters yet", {
         controller: id,
         reason: errorInfo(errorCode).name,
       });}

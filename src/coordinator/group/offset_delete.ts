@@ -79,8 +79,7 @@ function deleteGroup(shard: GroupShardState, groupId: string, onDone: OnDeleted)
   if (group === undefined || group.state === "Dead") return onDone(ErrorCode.GROUP_ID_NOT_FOUND);
   if (group.state !== "Empty") return onDone(ErrorCode.NON_EMPTY_GROUP);
   if (isOfType(group, "share") && group.hasState) {
-    const why =
-      `Group ${groupId} has positions in __share_group_state, which this release keeps as they are.`;
+    const why = `Group ${groupId} has offsets in __share_group_state, which this release cannot change.`;
     return onDone(ErrorCode.GROUP_DELETION_FAILED, why);
   }
   buryGroup(shard, group, { reason: "deleted", onSettled: onDone });

@@ -205,7 +205,7 @@ function electJoinedLeader(group: ClassicGroup): boolean {
 function becomeEmpty(shard: GroupShardState, group: ClassicGroup): void {
   group.protocolName = null;
   group.updateSubscribedTopics();
-  shard.transition(group, "Empty", "the last member is gone");
+  shard.transition(group, "Empty", "the last member left");
   // If this append fails, a restart brings the previous generation back, and its members time out.
   shard.append({ group, records: [groupMetadataRecord(group, NO_ASSIGNMENTS)] });
 }
@@ -235,7 +235,7 @@ export function onSyncDeadline(shard: GroupShardState, group: ClassicGroup): voi
     const member = group.members.get(memberId);
     if (member !== undefined) dropMember(shard, group, member, ErrorCode.UNKNOWN_MEMBER_ID);
   }
-  prepareRebalance(shard, group, "members did not sync in time");
+  prepareRebalance(shard, group, "timeout waiting for SyncGroup from members");
 }
 
 /** Marks a member as synced; when all are, the wait ends. */

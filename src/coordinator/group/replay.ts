@@ -97,7 +97,7 @@ export function finishLoading(shard: GroupShardState): void {
     if (group.members.size > shard.config.maxSize) {
       prepareRebalance(shard, group, "the group was loaded with more members than group.max.size");
     } else if (!isAssigned) {
-      prepareRebalance(shard, group, "the group was loaded with assignments that no leader has made");
+      prepareRebalance(shard, group, "the loaded group has no assignment from a leader");
     }
   }
   shard.armIn(shard.retention, shard.config.offsetsRetentionCheckIntervalMs);

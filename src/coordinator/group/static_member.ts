@@ -49,7 +49,7 @@ export function replaceStaticMember(shard: GroupShardState, group: ClassicGroup,
       return;
     case "CompletingRebalance":
       // The leader may already be assigning to the old id, and the new one would get nothing.
-      prepareRebalance(shard, group, `static member ${replacement.memberId} came back`);
+      prepareRebalance(shard, group, `static member ${replacement.memberId} rejoined`);
       return;
     case "PreparingRebalance":
       maybeCompleteJoin(shard, group);

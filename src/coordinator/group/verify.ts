@@ -82,7 +82,7 @@ function verifyPhase(group: ClassicGroup): void {
     assert(members.has(memberId), `${groupId}: only members are waited for`);
   }
   if (group.pendingSync.size > 0) {
-    assert(group.syncDeadline.dueMs !== Infinity, `${groupId}: is not waited for for ever`);
+    assert(group.syncDeadline.dueMs !== Infinity, `${groupId}: is not waited for forever`);
   }
   assert(
     members.size === 0 ? group.leaderId === null : members.has(group.leaderId ?? ""),

@@ -56,7 +56,7 @@ export class Authenticator {
     if (pathname === "/login") return await this.#onLogin(request, info);
     if (pathname === "/logout") return this.#onLogout(request);
     const found = this.#sessions.find(request) ?? await this.#byHeader(request);
-    if (found === null) return unauthorized(request, pathname, "This needs a login.");
+    if (found === null) return unauthorized(request, pathname, "Authentication is required.");
     return typeof found === "string" ? await this.#refuse(request, info, found) : found;
   }
 
@@ -67,11 +67,11 @@ export class Authenticator {
     return await this.#check(async () => {
       if (scheme.toLowerCase() === "basic") return await this.#byPassword(...namePassword(value));
       const { checkToken } = this.#parts;
-      if (checkToken === null) return "bearer tokens are not taken here";
+      if (checkToken === null) return "bearer tokens are not enabled";
       try {
         return (await checkToken(value)).principal;
       } catch (error) {
-        return `the token is not valid: ${messageOf(error)}`;
+        return `the token is invalid: ${messageOf(error)}`;
       }
     });
   }
@@ -84,7 +84,7 @@ export class Authenticator {
   }
 
   async #check(task: () => Promise<Found>): Promise<Found> {
-    if (this.#checks >= MAX_CHECKS) return "too many logins at the same time";
+    if (this.#checks >= MAX_CHECKS) return "too many concurrent logins";
     this.#checks++;
     try {
       return await task();
@@ -102,7 +102,7 @@ export class Authenticator {
       return refusal(
         request,
         413,
-        `a login is a form of at most ${MAX_FORM_BYTES} bytes that says how long it is`,
+        `invalid login request; expected a form of at most ${MAX_FORM_BYTES} bytes with a Content-Length`,
       );
     }
     const form = new URLSearchParams(await request.text());
@@ -124,7 +124,7 @@ export class Authenticator {
 
   #onLogout(request: Request): Response {
     if (request.method !== "POST") {
-      return refusal(request, 405, `${request.method} logs nobody out; wanted POST`);
+      return refusal(request, 405, `${request.method} is not supported for logout; expected POST`);
     }
     const cookie = this.#sessions.end(request, isSecure(request));
     return new Response(null, {

@@ -16,7 +16,7 @@ import { Problem } from "../rest/problem.ts";
 import type { Sender, SentHandler } from "../sender.ts";
 import { pathOf } from "../origin/url.ts";
 
-const LOGIN_HINT = "This node asks nobody for a login; with http.login=true, people and programs log in.";
+const LOGIN_HINT = "Authentication is disabled on this node; enable it with http.login=true.";
 
 /** Identifies the sender of a request, or answers the request itself. */
 export type Identify = (

@@ -51,17 +51,19 @@ export class OriginCheck {
     const { method, headers, url: sent } = request;
     if (!METHODS.includes(method)) {
       const allow = METHODS.join(", ");
-      throw new Problem(405, `the method ${method} is not known here; wanted ${allow}`, {
+      throw new Problem(405, `unsupported method ${method}; expected ${allow}`, {
         headers: { allow },
       });
     }
     // A request without a Host comes from no browser: load balancers look after a node so.
     const host = headers.get("host") || null;
     if (host !== null && host !== this.#lastHost && !isHost(host)) {
-      throw new Problem(400, `the Host "${host}" is neither a name nor an address; wanted HOST or HOST:PORT`);
+      throw new Problem(400, `invalid Host header "${host}"; expected HOST or HOST:PORT`);
     }
     const url = normalizedUrl(sent);
-    if (url === null) throw new Problem(400, `"${pathOf(sent)}" is not a path: its escapes are not UTF-8`);
+    if (url === null) {
+      throw new Problem(400, `invalid path "${pathOf(sent)}": its percent-encoding is not UTF-8`);
+    }
     if (!isHealth(url)) {
       const isKnown = host === null || host === this.#lastHost || (isMetrics(url) && isPrivateHost(host));
       if (!isKnown) this.#checkHost(host);
@@ -74,7 +76,7 @@ export class OriginCheck {
     if (!isOurHost(host, this.#options.names())) {
       throw new Problem(
         421,
-        `"${host}" is not a name of this node; http.allowed.hosts says which names it goes by`,
+        `host "${host}" is not allowed; add it to http.allowed.hosts`,
       );
     }
     this.#lastHost = host;
@@ -92,9 +94,8 @@ export class OriginCheck {
     if (method === "OPTIONS" || (method === "GET" && isLink(headers))) return;
     throw new Problem(
       403,
-      `a page of "${
-        origin ?? "another site"
-      }" may not use this node; http.allowed.origins says whose pages may`,
+      `requests from "${origin ?? "another site"}" are not allowed; http.allowed.origins lists the ` +
+        "allowed origins",
     );
   }
 }

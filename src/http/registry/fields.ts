@@ -56,7 +56,7 @@ export function objectsIn(fields: Fields, name: string): readonly Fields[] | nul
 export function textsIn(fields: Fields, name: string): readonly string[] | null {
   const value = fields[name] ?? null;
   if (value === null) return null;
-  if (!Array.isArray(value)) throw unreadable(name, "a list of texts");
+  if (!Array.isArray(value)) throw unreadable(name, "a list of strings");
   const texts = value.map((_, index) => textIn(value as unknown as Fields, String(index)));
   return [...new Set(texts.filter((one) => one !== null))].sort();
 }
@@ -79,5 +79,5 @@ export function given<T extends object>(fields: { readonly [K in keyof T]: T[K] 
 }
 
 export function unreadable(name: string, wanted: string): RegistryError {
-  return new RegistryError(400, `the field "${name}" is not as it must be; wanted ${wanted}`);
+  return new RegistryError(400, `invalid field "${name}"; expected ${wanted}`);
 }

@@ -23,18 +23,18 @@ export function registryListeners(config: BrokerConfig, logger: Logger): Registr
     const match = /^(https?):\/\/([^/]+)\/?$/i.exec(text);
     if (match === null) {
       throw new UsageError(
-        `${NAME}: "${text}" is not a listener; wanted http://HOST:PORT or https://HOST:PORT`,
+        `${NAME}: invalid listener "${text}"; expected http://HOST:PORT or https://HOST:PORT`,
       );
     }
     const address = parsePeerAddress(match[2]!, NAME);
     const isSecure = match[1]!.toLowerCase() === "https";
     if (isSecure && !config.get("http.tls")) {
       throw new UsageError(
-        `${NAME}: "${text}" needs http.tls=true, whose keys and certificates it is served with`,
+        `${NAME}: "${text}" requires http.tls=true, and uses the same keys and certificates`,
       );
     }
     if (!isLoopback(address.host) && !config.get("http.login")) {
-      logger.warn("other machines reach the schema registry, which asks for no login", {
+      logger.warn("the schema registry is reachable from other machines without authentication", {
         address: text,
         instead: "http.login=true",
       });

@@ -108,5 +108,5 @@ function referenceOf(fields: Fields): SchemaReference {
   const subject = textIn(fields, "subject");
   const version = numberIn(fields, "version");
   if (name !== null && subject !== null && version !== null) return { name, subject, version };
-  throw refusals.invalidSchema("a reference is not complete; wanted a name, a subject and a version");
+  throw refusals.invalidSchema("incomplete reference; expected a name, a subject and a version");
 }

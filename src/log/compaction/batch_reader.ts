@@ -21,7 +21,7 @@ export class BatchReader {
   /** The current batch, valid until the next {@link fill}. */
   readonly batch: BatchView;
   /** Why the batch behind the last good one is not sound; no checksum covers its offset. */
-  fault: BatchFault | "an offset out of place" | null = null;
+  fault: BatchFault | "an out-of-order offset" | null = null;
   /** How many bytes were read from the file. */
   bytesRead = 0;
   readonly #segment: Segment;
@@ -96,7 +96,7 @@ export class BatchReader {
     const { batch } = this;
     batch.at = this.#nextAt;
     if (batch.baseOffset < this.#nextOffset || batch.lastOffset >= this.#endOffset) {
-      this.fault = "an offset out of place";
+      this.fault = "an out-of-order offset";
       return false;
     }
     this.#nextOffset = batch.nextOffset;

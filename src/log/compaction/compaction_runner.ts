@@ -241,8 +241,8 @@ export class CompactionRunner {
     if (isPassing) this.#short.add(log);
     else this.#uncleanable.set(log, log.integrity.repairs);
     const message = isPassing
-      ? `could not compact ${log.name}, and will try again: ${error.message}`
-      : `does not compact ${log.name} any more: ${error.message}`;
+      ? `failed to compact ${log.name}, will retry: ${error.message}`
+      : `stopped compacting ${log.name}: ${error.message}`;
     this.#context.report({ kind: "uncleanable", log: log.name, message });
   }
 }

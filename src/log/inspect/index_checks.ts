@@ -36,7 +36,7 @@ export function checkOffsetIndex(entries: readonly OffsetIndexEntry[], onWrong: 
       if (next < entries.length) {
         onWrong(next, `no batch begins at position ${entries[next]!.position}`);
       } else if (last !== undefined && last.offset > lastOffset) {
-        onWrong(next - 1, `offset ${last.offset} is behind the last one, ${lastOffset}`);
+        onWrong(next - 1, `offset ${last.offset} is after the last offset, ${lastOffset}`);
       }
     },
   };
@@ -61,7 +61,7 @@ export function checkTimeIndex(entries: readonly TimeIndexEntry[], onWrong: OnWr
       for (; next < entries.length && entries[next]!.offset <= lastOffset; next++) compare(entries[next]!);
     },
     onEnd() {
-      if (next < entries.length) onWrong(next, `offset ${entries[next]!.offset} is behind the last one`);
+      if (next < entries.length) onWrong(next, `offset ${entries[next]!.offset} is after the last offset`);
     },
   };
 }

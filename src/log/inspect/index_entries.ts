@@ -54,7 +54,7 @@ function read<Entry>(bytes: Uint8Array, layout: Layout<Entry>): IndexEntries<Ent
   const entries: Entry[] = [];
   for (let position = 0; position < used; position += entryBytes) {
     const damaged = (what: string) => ({ entries, unusedBytes, damage: { position, what } });
-    if (used - position < entryBytes) return damaged(`a torn entry of ${used - position} bytes`);
+    if (used - position < entryBytes) return damaged(`an incomplete entry of ${used - position} bytes`);
     let entry: Entry;
     try {
       entry = layout.read(new ByteReader(bytes, position, position + entryBytes));
@@ -83,7 +83,7 @@ export function offsetIndexEntries(bytes: Uint8Array, baseOffset: number): Index
     entryBytes: OFFSET_INDEX_ENTRY_BYTES,
     read: (reader) => ({ offset: baseOffset + reader.readInt32(), position: reader.readInt32() }),
     check: ({ offset, position }, before) => {
-      if (offset < baseOffset) return `offset ${offset} lies before the segment`;
+      if (offset < baseOffset) return `offset ${offset} is before the segment`;
       if (position < 0) return `position ${position}`;
       if (before === undefined) return null;
       if (offset <= before.offset) return `offset ${offset} follows ${before.offset}`;
@@ -98,7 +98,7 @@ export function timeIndexEntries(bytes: Uint8Array, baseOffset: number): IndexEn
     entryBytes: TIME_INDEX_ENTRY_BYTES,
     read: (reader) => ({ timestamp: reader.readLong(), offset: baseOffset + reader.readInt32() }),
     check: ({ timestamp, offset }, before) => {
-      if (offset < baseOffset) return `offset ${offset} lies before the segment`;
+      if (offset < baseOffset) return `offset ${offset} is before the segment`;
       if (before === undefined) return null;
       if (timestamp <= before.timestamp) return `timestamp ${timestamp} follows ${before.timestamp}`;
       return offset < before.offset ? `offset ${offset} follows ${before.offset}` : null;
@@ -122,7 +122,7 @@ export function txnIndexEntries(bytes: Uint8Array): IndexEntries<TxnIndexEntry> 
       };
     },
     check: ({ version, firstOffset, lastOffset }, before) => {
-      if (version !== 0) return `version ${version}, wanted 0`;
+      if (version !== 0) return `version ${version}, expected 0`;
       if (firstOffset < 0 || lastOffset < firstOffset) return `offsets ${firstOffset} to ${lastOffset}`;
       return before !== undefined && lastOffset <= before.lastOffset
         ? `last offset ${lastOffset} follows ${before.lastOffset}`

@@ -194,5 +194,6 @@ function describe(fault: BatchFault, bytes: Uint8Array, at: number): string {
   const { baseOffset, lastOffset, sizeBytes } = batch;
   const stored = batch.crc.toString(16).padStart(8, "0");
   const detail = fault !== "crc mismatch" ? "" : ` (stored ${stored})`;
-  return `${fault}${detail} in a batch of ${sizeBytes} bytes that says it has offsets ${baseOffset} to ${lastOffset}`;
+  return `${fault}${detail} in a batch of ${sizeBytes} bytes whose header has offsets ${baseOffset} to ` +
+    `${lastOffset}`;
 }

@@ -50,7 +50,9 @@ function properties(bytes: Uint8Array): TextEntry {
     const text = line.trim();
     if (text === "" || text.startsWith("#")) continue;
     const match = /^([^=:\s]+)\s*[=:]\s*(.*)$/.exec(text);
-    if (match === null) throw new DecodeError(`read properties: "${text.slice(0, 80)}", wanted NAME=VALUE`);
+    if (match === null) {
+      throw new DecodeError(`read properties: invalid line "${text.slice(0, 80)}", expected NAME=VALUE`);
+    }
     entries[match[1]!] = match[2]!;
   }
   return entries;
@@ -65,7 +67,7 @@ function json(bytes: Uint8Array): TextEntry {
     throw new DecodeError(`read JSON: "${text.slice(0, 80)}"`);
   }
   if (value === null || typeof value !== "object" || Array.isArray(value)) {
-    throw new DecodeError(`read JSON: "${text.slice(0, 80)}", wanted an object`);
+    throw new DecodeError(`read JSON: invalid content "${text.slice(0, 80)}", expected an object`);
   }
   return value as TextEntry;
 }

@@ -130,10 +130,10 @@ function noteUnused(path: string, report: VerifyReport): void {
   if (isMarked(name, STRAY_DIRECTORY_SUFFIX)) {
     report.note(
       path,
-      "was set aside: the cluster did not know this partition. Remove it when nobody needs it",
+      "is a stray partition that was unknown to the cluster. Delete it if nobody needs it",
     );
   } else if (isMarked(name, FUTURE_DIRECTORY_SUFFIX)) {
-    report.note(path, "is a replica that was on its way from another data directory, and is not used");
+    report.note(path, "is an unfinished copy of a replica from another data directory, and is not used");
   }
 }
 

@@ -61,12 +61,12 @@ export async function verifyPartition(options: VerifyPartitionOptions): Promise<
     const kind = knownFile(path)?.kind;
     if (/\.(deleted|cleaned|swap|tmp|part)$/.test(name)) {
       if (!options.isLive) {
-        report.note(path, "left behind by a stop in the middle; the next start deals with it");
+        report.note(path, "left over from an interrupted operation; the next start cleans it up");
       }
     } else if (name.endsWith(CUT_SUFFIX)) {
       report.note(
         path,
-        "bytes that a recovery or a repair has cut out of the log; remove the file once you have looked at it",
+        "bytes that a recovery or a repair removed from the log; delete the file once you have inspected it",
       );
     } else if (kind === "producer-snapshot") verifySnapshot(options, path);
     else if (kind === "metadata-snapshot") await verifyMetadataSnapshot(options, path);
@@ -120,7 +120,9 @@ async function verifySegments(
       endOffset: next,
     });
     if (found.gapAt !== null) {
-      if (!hasGaps) report.note(path, "offsets are missing; compaction does that, nothing else", found.gapAt);
+      if (!hasGaps) {
+        report.note(path, "offsets are missing, which is expected only in a compacted topic", found.gapAt);
+      }
       hasGaps = true;
     }
     nextOffset = found.isCut ? null : found.nextOffset;
@@ -174,7 +176,7 @@ function verifySnapshot({ disk, report }: VerifyPartitionOptions, path: string):
     if (lastOffset < offset) continue;
     report.damage(
       path,
-      `producer ${producerId} wrote offset ${lastOffset}, behind the snapshot's own ${offset}`,
+      `producer ${producerId} wrote offset ${lastOffset}, after the snapshot's own offset ${offset}`,
     );
   }
 }

@@ -133,7 +133,7 @@ class Verification {
     if (isUnfinished && what.startsWith("truncated")) {
       report.note(
         this.#path,
-        `${what}: it was being written; the next start of a broker cuts it off`,
+        `${what}: incomplete write; the broker truncates it at the next start`,
         position,
       );
     } else report.damage(this.#path, what, position);
@@ -183,8 +183,8 @@ class Verification {
   #noteMisplaced(batch: BatchOffsets, position: number): void {
     const { baseOffset, lastOffset } = batch;
     const what = baseOffset < this.#nextOffset
-      ? `offset ${baseOffset} where ${this.#nextOffset} or more was wanted`
-      : `offsets ${baseOffset} to ${lastOffset} out of place`;
+      ? `unexpected offset ${baseOffset}; expected ${this.#nextOffset} or higher`
+      : `offsets ${baseOffset} to ${lastOffset} are out of order`;
     this.#misplaced.add(batch);
     this.#oddities.push({ position, what, isElsewhere: baseOffset >= this.#options.firstOffset });
   }
@@ -195,7 +195,11 @@ class Verification {
     const mayLack = this.#misplaced.mayFill({ from: this.#nextOffset, to });
     for (const { position, what, isElsewhere } of this.#oddities.splice(0)) {
       if (mayLack || !isElsewhere) report.damage(this.#path, what, position);
-      else report.note(this.#path, `${what}; other batches have these offsets, and it is not read`, position);
+      else {report.note(
+          this.#path,
+          `${what}; other batches have these offsets, so this one is ignored`,
+          position,
+        );}
     }
   }
 
@@ -253,7 +257,7 @@ function indexCheck<Entry>(
   // A segment without aborted transactions has no index of them; the others are built again when they are missing.
   if (!disk.exists(path)) {
     if (suffix !== TXN_INDEX_SUFFIX && disk.fileSize(offsetPath(directory, baseOffset, LOG_SUFFIX)) > 0) {
-      report.note(path, "the index is missing; a broker builds it again");
+      report.note(path, "the index is missing; the broker will rebuild it");
     }
     return null;
   }

@@ -119,7 +119,7 @@ export class LogOpener {
     logs.attach(log, found.directory, disk);
     if (hasMoved({ log, disk })) return logs.remove(log);
     const target = logs.setAside(log);
-    const message = `${better.directory} is used, and ${log.directory} was set aside as ${target}`;
+    const message = `using ${better.directory}; renamed ${log.directory} to ${target}`;
     this.#context.report({ kind: "moved", log: better.name, message });
   }
 
@@ -131,7 +131,7 @@ export class LogOpener {
     const isTaken = current?.found.directory === directory;
     if (current === undefined || isTaken || futures.of(current.log) !== undefined) {
       if (!isTaken) directory.unopened.delete(found.name);
-      const message = `${path} is left alone: it is not the copy of a log in another directory`;
+      const message = `ignoring ${path}: it is not a copy of a log in another directory`;
       return this.#context.report({ kind: "moved", log: name, message });
     }
     const known = join(directory.path, found.name);

@@ -168,7 +168,7 @@ export class LogMover {
 /** False when the disk is full. Throws when the batches do not continue the copy. */
 function append(log: PartitionLog, copy: PartitionLog, bytes: Uint8Array): boolean {
   if (bytes.length === 0) {
-    throw new Error(`there is nothing between ${copy.logEndOffset} and the end of the log`);
+    throw new Error(`no records found between offset ${copy.logEndOffset} and the end of the log`);
   }
   copy.config = log.config;
   const result = copy.appendAsFollower(bytes);

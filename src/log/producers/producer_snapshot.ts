@@ -68,7 +68,7 @@ export function decodeProducerSnapshot(bytes: Uint8Array): ProducerSnapshotEntry
   const reader = new ByteReader(bytes);
   const version = reader.readInt16();
   if (version !== VERSION) {
-    throw new DecodeError(`read producer snapshot: version ${version}, wanted ${VERSION}`);
+    throw new DecodeError(`read producer snapshot: unsupported version ${version}, expected ${VERSION}`);
   }
   const crc = reader.readUint32();
   if (crc !== crc32c(bytes, ENTRIES_AT)) throw new DecodeError("read producer snapshot: crc mismatch");
@@ -87,7 +87,7 @@ export function decodeProducerSnapshot(bytes: Uint8Array): ProducerSnapshotEntry
     });
   }
   if (reader.remaining > 0) {
-    throw new DecodeError(`read producer snapshot: ${reader.remaining} bytes are left over`);
+    throw new DecodeError(`read producer snapshot: ${reader.remaining} unexpected trailing bytes`);
   }
   return entries;
 }

@@ -55,7 +55,7 @@ export class FileRecords implements RecordsSource {
 
 /** Closes the connection whose client waited for records that the log has lost meanwhile. */
 export function recordsCutOff(): NetworkError {
-  return new NetworkError("reset", "records were cut off before they were sent");
+  return new NetworkError("reset", "the log was truncated before the records were sent");
 }
 
 /** The file of a segment for an answer. Throws NetworkError when retention has removed it: the client must ask again. */

@@ -151,7 +151,7 @@ function* findInSegment(
     from: indexes.offsets.positionFor(indexes.times.offsetBefore(timestampMs)),
     endOffset: log.endOf(segment),
     checkCrc: true,
-    onFault: (fault) => (log.noteDamage(`a search by time found ${fault}`, segment.baseOffset), false),
+    onFault: (fault) => (log.noteDamage(`a timestamp lookup found ${fault}`, segment.baseOffset), false),
     onBatch: (batch, _position, wholeBatch) => {
       if (batch.maxTimestamp < timestampMs || batch.lastOffset < log.logStartOffset) return true;
       const record = wholeBatch

@@ -45,9 +45,9 @@ export type SegmentRead = Uint8Array | SegmentDamage;
 
 const EMPTY = new Uint8Array(0);
 /** The only damage that a rebuilt index may repair. */
-export const MISLED = new SegmentDamage("the index leads to another batch");
-const MISSING = new SegmentDamage("another batch lies where it should be");
-const SHORTENED = new SegmentDamage("the file is shorter than it was");
+export const MISLED = new SegmentDamage("the index points to the wrong batch");
+const MISSING = new SegmentDamage("found a different batch at the expected position");
+const SHORTENED = new SegmentDamage("the file is shorter than expected");
 
 /**
  * Reads whole batches from the one that holds an offset on; null when no batch of the segment reaches the offset, so

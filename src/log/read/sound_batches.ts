@@ -68,5 +68,5 @@ function faultOf(batch: BatchView, epochs: KnownEpochs | null): string | null {
   const epoch = epochs?.epochAt(lastOffset) ?? -1;
   return epoch < 0 || epoch === partitionLeaderEpoch
     ? null
-    : `a batch of epoch ${partitionLeaderEpoch} at offset ${baseOffset}, which is of epoch ${epoch}`;
+    : `a batch has epoch ${partitionLeaderEpoch} at offset ${baseOffset}, expected epoch ${epoch}`;
 }

@@ -132,7 +132,7 @@ export class FoundSegments {
         : cleanShutdown && crcs.has(baseOffset);
       if (!isListed || abortedTxns === null || abortedTxns.crc === (crcs.get(baseOffset) ?? 0)) continue;
       segment.abortedTxns = null;
-      this.#reportRebuilt(`builds ${segment.path(TXN_INDEX_SUFFIX)} anew: it is missing or has changed`);
+      this.#reportRebuilt(`rebuilding ${segment.path(TXN_INDEX_SUFFIX)}: it is missing or has changed`);
     }
   }
 
@@ -157,7 +157,7 @@ export class FoundSegments {
   #loadAbortedTxns(segment: Segment): void {
     segment.loadAbortedTxns();
     if (segment.abortedTxns === null) {
-      this.#reportRebuilt(`builds ${segment.path(TXN_INDEX_SUFFIX)} anew: it is damaged or empty`);
+      this.#reportRebuilt(`rebuilding ${segment.path(TXN_INDEX_SUFFIX)}: it is damaged or empty`);
     }
   }
 

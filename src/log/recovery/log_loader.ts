@@ -111,7 +111,7 @@ function markDamage(
   options: OpenLogOptions & { readonly isAllWritten: boolean },
 ): void {
   const { integrity, logStartOffset, logEndOffset } = log;
-  if (integrity.needsRepair) log.reportDamage("its repair has not ended");
+  if (integrity.needsRepair) log.reportDamage("its repair is not finished");
   for (const { reason, ...range } of findings.damage) {
     integrity.add(range);
     log.reportDamage(reason);
@@ -317,7 +317,8 @@ function* openSegments(
     if (nextOffset !== null && !isDoubtful) {
       return { list: found, nextOffset, intact: true, isDurable: true, suspects: [], isEndDamaged: false };
     }
-    const message = `${active.path(LOG_SUFFIX)} or ${OFFSET_INDEX_SUFFIX} is not as a clean stop leaves it`;
+    const message = `${active.path(LOG_SUFFIX)} or ${OFFSET_INDEX_SUFFIX} is not in the state expected ` +
+      "after a clean shutdown";
     context.report({ kind: "rebuilt", log: baseName(directory), message });
   }
   // Damage that a clean stop does not explain is looked for in the segment that shows it.

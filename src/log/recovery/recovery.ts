@@ -133,8 +133,9 @@ export function* recoverSegments(
   const segmentsRemoved = segments.length - kept.length;
   const summary = `recovered ${name} from offset ${recoveryPoint}: verified ${scannedBytes} bytes, ` +
     (reason === null
-      ? "nothing was cut"
-      : `cut ${cutBytes} bytes and ${segmentsRemoved} segments behind offset ${nextOffset} (${reason})${cut.place}`);
+      ? "nothing was truncated"
+      : `truncated ${cutBytes} bytes and ${segmentsRemoved} segments after offset ${nextOffset} ` +
+        `(${reason})${cut.place}`);
   context.report({
     kind: "recovered",
     log: name,
@@ -235,7 +236,7 @@ function* scanAndIndex(
   const misplaced = new MisplacedBatches();
   const noteGap = (to: number) => {
     if (!misplaced.mayFill({ from: nextOffset, to })) return;
-    oddity ??= `offset ${nextOffset} is missing where a batch with another offset lies`;
+    oddity ??= `expected offset ${nextOffset}, but found a batch with another offset`;
   };
   const { end, fault } = yield* scanBatches(segment, {
     endOffset,
@@ -250,7 +251,7 @@ function* scanAndIndex(
       const { baseOffset, lastOffset, partitionLeaderEpoch: epoch } = batch;
       const firstOffset = firstOffsetOf(batch, nextOffset);
       noteGap(firstOffset);
-      if (skipped !== null) oddity ??= `${skipped} behind offset ${nextOffset}`;
+      if (skipped !== null) oddity ??= `${skipped} after offset ${nextOffset}`;
       if (lastOffset < recoveryPoint) unflushedFrom = position + batch.sizeBytes;
       else {
         if (epoch >= 0 && epoch < epochs.lastEpoch) {
@@ -263,7 +264,7 @@ function* scanAndIndex(
       const isOfTransaction = batch.isControl || batch.isTransactional && wholeBatch;
       if (isOfTransaction && !checkCrc && verifyBatch(batch.bytes, batch.at) === "crc mismatch") {
         const kind = batch.isControl ? "control" : "transactional";
-        oddity ??= `the ${kind} batch at offset ${baseOffset} is not what was written`;
+        oddity ??= `the ${kind} batch at offset ${baseOffset} is corrupt`;
       }
       segment.indexBatch(batch, position, config.indexIntervalBytes);
       if (firstOffset > nextOffset || batch.recordsCount <= batch.lastOffsetDelta) isDense = false;

@@ -88,6 +88,6 @@ export class RetentionRunner {
 
 function describeJump(byMs: number): string {
   const hours = Math.round(byMs / 360_000) / 10;
-  return `${hours} h have passed at once, or while this node was not in use; for a day retention does not count them, ` +
-    "so that a clock that is wrong can be set right";
+  return `the clock jumped ${hours} h ahead, or this node was down that long; retention ignores this ` +
+    "time for one day, so that a wrong clock can be corrected";
 }

@@ -84,14 +84,14 @@ export class StoreBackup {
       await this.#copySchemas();
       await this.#copyEnds();
       if (this.#reason !== null) {
-        logger.info("metadata and positions of groups are copied to remote storage again");
+        logger.info("the backup of metadata and group offsets to remote storage works again");
       }
       this.#reason = null;
     } catch (error) {
       if (!(error instanceof StoreError)) throw error;
       const reason = messageOf(error);
       if (reason !== this.#reason) {
-        logger.warn("could not copy metadata and positions of groups to remote storage", { reason });
+        logger.warn("failed to back up metadata and group offsets to remote storage", { reason });
       }
       this.#reason = reason;
     }

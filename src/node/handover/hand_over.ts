@@ -77,20 +77,22 @@ export async function handOver(node: Handover, platform: Platform): Promise<Stor
 async function checkCluster(image: MetadataImage, store: ObjectStore): Promise<TopicImage> {
   if (image.brokers.size > 1) {
     throw new UsageError(
-      `the cluster has brokers ${[...image.brokers.keys()].join(", ")}; wanted a single node. ` +
-        `"sluice cluster remove" takes the others out, and a start with --cores 1 those of this machine`,
+      `the cluster has brokers ${[...image.brokers.keys()].join(", ")}; expected a single node. Remove ` +
+        'the others with "sluice cluster remove", or those on this machine by starting with --cores 1',
     );
   }
   if (!await hasObject(store, CLUSTERS + image.clusterId)) {
     throw new UsageError(
-      `the store has no mark of cluster ${image.clusterId}; wanted its remote.storage.url`,
+      `the remote storage has no marker of cluster ${image.clusterId}; expected the remote.storage.url of ` +
+        "that cluster",
     );
   }
   const topic = image.topics.byName.get(CATALOGUE_TOPIC);
   if (topic !== undefined) return topic;
   throw new UsageError(
-    `there is no topic ${CATALOGUE_TOPIC}, where Kafka lists stored segments. Start the node, run\n` +
-      `  sluice topic create ${CATALOGUE_TOPIC} --partitions 50 -c retention.ms=-1\nand stop it again`,
+    `missing topic ${CATALOGUE_TOPIC}, where Kafka lists remote segments. Start the node, run\n` +
+      `  sluice topic create ${CATALOGUE_TOPIC} --partitions 50 -c retention.ms=-1\n` +
+      "and stop it again",
   );
 }
 
@@ -102,14 +104,14 @@ async function readStore(image: MetadataImage, store: ObjectStore): Promise<Stor
     for (const stored of await readStoredTopic(store, topicFolder({ topic: name, topicId: id }), history)) {
       // Such a segment would be taken for deleted.
       const [fault] = stored.faults;
-      if (fault !== undefined) throw new UsageError(`${fault.join(": ")}; wanted segments that can be read`);
+      if (fault !== undefined) throw new UsageError(`${fault.join(": ")}; expected readable segments`);
       const [lacking] = stored.inForce.map(({ segment }) =>
         segmentKey(stored, segment.baseOffset, segment.id)
       )
         .filter((key) => stored.objects.segments.get(key)?.[INDEXES] === undefined);
       if (lacking !== undefined) {
         throw new UsageError(
-          `${lacking}${INDEXES} is missing: start the node, which builds it again, and stop it`,
+          `${lacking}${INDEXES} is missing: start the node to rebuild it, then stop the node`,
         );
       }
       partitions.push(stored);
@@ -131,7 +133,9 @@ function logOf(logs: LogManager, topic: string, index: number): PartitionLog {
   const log = logs.get(topic, index);
   if (log !== undefined) return log;
   const name = partitionDirectoryName(topic, index);
-  throw new UsageError(`${name} is in none of these directories; wanted all of log.dirs, after a clean stop`);
+  throw new UsageError(
+    `${name} was not found in these directories; expected all of log.dirs, after a clean shutdown`,
+  );
 }
 
 /** Kafka's consumers could not pass a gap. */
@@ -141,8 +145,9 @@ function placeOf(stored: StoredPartition, logs: LogManager): Place {
   const gap = [...missingIn(stored), beforeLog].find(({ from, to }) => from < to);
   if (gap === undefined) return { stored, log, directory: logs.directoryOf(log) };
   throw new UsageError(
-    `offsets ${gap.from} to ${gap.to - 1} of ${log.name} are neither in the store nor on the disk. ` +
-      `"sluice log verify" shows what is wrong, and "sluice topic trim" gives up the records before ${gap.to}`,
+    `offsets ${gap.from} to ${gap.to - 1} of ${log.name} are missing from both remote storage and the ` +
+      'disk. Run "sluice log verify" for details, or "sluice topic trim" to delete the records before ' +
+      `${gap.to}`,
   );
 }
 

@@ -33,7 +33,11 @@ export class NodeHealth implements HealthSource {
   }
 
   #running(): HealthCheck {
-    return check("running", !this.isStopping, this.isStopping ? "The node is stopping." : "The node serves.");
+    return check(
+      "running",
+      !this.isStopping,
+      this.isStopping ? "The node is stopping." : "The node is serving.",
+    );
   }
 
   /** Whether this node has applied all committed metadata that it knows. */
@@ -42,8 +46,8 @@ export class NodeHealth implements HealthSource {
     const applied = serving?.broker.image.offset ?? quorum.image.offset;
     const missing = quorum.highWatermark - 1 - applied;
     const detail = missing <= 0
-      ? `All committed metadata up to offset ${applied} are in force.`
-      : `${missing} committed metadata records are not in force yet.`;
+      ? `All committed metadata up to offset ${applied} is applied.`
+      : `${missing} committed metadata records are not applied yet.`;
     return check("metadata", missing <= 0, detail);
   }
 
@@ -56,7 +60,7 @@ export class NodeHealth implements HealthSource {
     const silentMs = this.#clock.monotonicMs() - broker.heardMs;
     if (silentMs > config.get("broker.session.timeout.ms")) {
       const seconds = Math.round(silentMs / 1000);
-      return check(name, false, `No controller has taken a heartbeat for ${seconds} s.`);
+      return check(name, false, `No controller has accepted a heartbeat for ${seconds} s.`);
     }
     return check(name, true, `The broker is registered with epoch ${broker.epoch} and not fenced.`);
   }
@@ -66,7 +70,9 @@ export class NodeHealth implements HealthSource {
     const { id, quorum, config } = this.#node;
     const sinceMs = this.#clock.monotonicMs() - 2 * config.get("controller.quorum.fetch.timeout.ms");
     const silent = quorum.describe().voters.filter((one) => one.id !== id && one.lastFetchMs < sinceMs);
-    return silent.length === 0 ? "" : ` It does not hear voter ${silent.map((one) => one.id).join(", ")}.`;
+    return silent.length === 0
+      ? ""
+      : ` It has no contact with voter ${silent.map((one) => one.id).join(", ")}.`;
   }
 
   /** A cluster whose quorum has no leader still serves: only what changes metadata has to wait. */
@@ -75,7 +81,8 @@ export class NodeHealth implements HealthSource {
     const { leaderId, leaderEpoch } = quorum.leadership;
     const isListed = config.get("controller.quorum.voters").some((voter) => voter.startsWith(`${id}@`));
     if (leaderId >= 0 && isListed && controller !== null && quorum.role === "observer") {
-      const detail = "This controller has no vote yet, so another one that fails may stop the quorum.";
+      const detail =
+        "This controller is not a voter yet, so the failure of another controller may stop the quorum.";
       return { ...check("quorum", false, detail), isNeededForReady: false };
     }
     const detail = leaderId < 0
@@ -99,8 +106,8 @@ function storage({ broker }: ShownBroker): HealthCheck[] {
     "disk-space",
     full.length === 0,
     full.length === 0
-      ? "Every log directory has room."
-      : `Nearly full, so producers are refused: ${full.join(", ")}.`,
+      ? "Every log directory has free space."
+      : `Nearly full, so produce requests are rejected: ${full.join(", ")}.`,
   );
   return [
     { ...directories, isNeededForReady: failed.length === disks.length },
@@ -115,8 +122,8 @@ function storage({ broker }: ShownBroker): HealthCheck[] {
 function logs({ broker }: ShownBroker): HealthCheck {
   const unchecked = broker.metrics.directories().reduce((sum, disk) => sum + disk.uncheckedLogs, 0);
   const detail = unchecked === 0
-    ? "Every log is in use."
-    : `${unchecked} logs are still being checked after an unclean stop.`;
+    ? "Every log is online."
+    : `${unchecked} logs are still being checked after an unclean shutdown.`;
   return { ...check("logs", unchecked === 0, detail), isNeededForReady: broker.image.brokers.size > 1 };
 }
 
@@ -129,7 +136,7 @@ function records({ broker }: ShownBroker): HealthCheck {
   );
   const more = ranges.length > MAX_NAMED ? `; and ${ranges.length - MAX_NAMED} more` : "";
   const detail = ranges.length === 0
-    ? "No damage is known."
+    ? "No damage was found."
     : `${ranges.slice(0, MAX_NAMED).join("; ")}${more}.`;
   return { ...check("records", ranges.length === 0, detail), isNeededForReady: false };
 }

@@ -30,7 +30,7 @@ export function onlyFromNeighbours(handler: HttpHandler, { key }: Neighbours): H
     if (request.headers.get(KEY_HEADER) === key) return handler(request, info);
     const problem = new Problem(
       403,
-      "this port is for the first broker of this machine, which serves HTTP for all",
+      "only the first broker on this machine may use this port; it serves HTTP for all brokers",
     );
     return problemResponse(problem, pathOf(request.url));
   };
@@ -50,7 +50,7 @@ export function withNeighbours(
     if (address === undefined) {
       const ids = [ownId, ...addresses.keys()].join(", ");
       return problemResponse(
-        new Problem(404, `node: "${asked}" is not on this machine; wanted one of ${ids}`),
+        new Problem(404, `node: "${asked}" is not on this machine; expected one of ${ids}`),
         path,
       );
     }

@@ -87,7 +87,7 @@ export class RemoteEnds {
         for (const [index, offset] of found.entries()) wanted[index]!.highWatermark = offset;
       } catch (error) {
         for (const one of wanted) one.highWatermark = -1;
-        this.#parts.logger.debug("could not ask for the ends of partitions", {
+        this.#parts.logger.debug("failed to list the end offsets of partitions", {
           topic,
           reason: messageOf(error),
         });

@@ -19,10 +19,12 @@ export async function beginFollowing(
 ): Promise<void> {
   if (hasMetaProperties(platform.disk, directory)) return;
   if (directory !== logs[0]) {
-    throw new UsageError("remote.storage.read.only: wanted the metadata in the first of log.dirs");
+    throw new UsageError(
+      "remote.storage.read.only: the metadata log must be in the first directory of log.dirs",
+    );
   }
   const url = config.get("remote.storage.url");
-  if (url === null) throw new UsageError("remote.storage.read.only: wanted remote.storage.url as well");
+  if (url === null) throw new UsageError("remote.storage.read.only: requires remote.storage.url");
   const store = await openStore({ url, ...storeSettings(config) }, platform);
   const cluster = await findCluster(store, config.get("cluster.id") ?? undefined, platform);
   await rebuildDirectory(cluster, platform, {

@@ -70,7 +70,9 @@ export async function findCluster(
   const clusterId = chooseCluster(objects, folders, wanted);
   const history = await readHistory(store, clusterId);
   const metadata = newestVersion(objects, metadataFolder(clusterId), history);
-  if (metadata === undefined) throw new UsageError(`the store has no metadata of cluster ${clusterId}`);
+  if (metadata === undefined) {
+    throw new UsageError(`the remote storage has no metadata of cluster ${clusterId}`);
+  }
   const id = { offset: metadata.offset as Offset, epoch: metadata.epoch as LeaderEpoch };
   const image = imageOfSnapshot(clusterId, id, await readSnapshot(store, metadata.key));
   const ofTopics = folders.filter((name) => topicIdOfFolder(name) !== null);
@@ -134,15 +136,17 @@ function chooseCluster(
   const [first] = clusters;
   if (first === undefined) {
     const found = folders.length === 0 ? "it is empty" : `it has ${folders.slice(0, 5).join(", ")}`;
-    throw new UsageError(`the store has no metadata of a cluster: ${found}; wanted its remote.storage.url`);
+    throw new UsageError(
+      `the remote storage has no cluster metadata: ${found}; expected the remote.storage.url of the cluster`,
+    );
   }
   if (wanted === undefined && clusters.length > 1) {
     throw new UsageError(
-      `the store has several clusters: choose one with --cluster, of ${clusters.join(", ")}`,
+      `the remote storage has several clusters: use --cluster to choose one of ${clusters.join(", ")}`,
     );
   }
   if (wanted !== undefined && !clusters.includes(wanted)) {
-    throw new UsageError(`the store has no cluster ${wanted}, only ${clusters.join(", ")}`);
+    throw new UsageError(`the remote storage has no cluster ${wanted}, only ${clusters.join(", ")}`);
   }
   return wanted ?? first;
 }

@@ -116,7 +116,7 @@ class AnswerReceiver {
     try {
       const { answer, failure } = await waiting.promise;
       if (answer === undefined) throw fetchError(Object.assign(new Error(failure!.message), failure));
-      if (answer.byteLength > room) throw new DecodeError(`the answer has more than ${room} bytes`);
+      if (answer.byteLength > room) throw new DecodeError(`the response exceeds ${room} bytes`);
       return { ...answer, headers: new Headers(answer.headers) };
     } finally {
       this.#waiting.delete(id);
@@ -129,7 +129,7 @@ class AnswerReceiver {
   #begin(): Worker {
     const thread = new Worker(RECEIVE, { eval: true });
     thread.on("message", (outcome: Outcome) => this.#waiting.get(outcome.id)?.resolve(outcome));
-    let reason = new Error("the thread that receives answers has ended");
+    let reason = new Error("the thread that receives responses has exited");
     thread.on("error", (error: Error) => reason = error);
     // Only now can it write no more, and the next thread may get the same memory.
     thread.on("exit", () => {

@@ -58,7 +58,7 @@ class DenoOutput implements OutputStream {
     try {
       for (let done = 0; done < bytes.length;) done += await this.#stream.write(bytes.subarray(done));
     } catch (error) {
-      if (error instanceof Deno.errors.BrokenPipe) throw new BrokenPipeError("write: nobody reads any more");
+      if (error instanceof Deno.errors.BrokenPipe) throw new BrokenPipeError("write: broken pipe");
       throw diskError("write", "the output", error);
     }
   }

@@ -31,8 +31,8 @@ function runFlock(descriptor: number): boolean | null {
   });
   if (error !== undefined) {
     if (process.platform === "darwin") return null;
-    throw new Error(`this runtime has no file locks and flock(1) is not here: ${error.message}`);
+    throw new Error(`this runtime has no file locks, and flock(1) is not available: ${error.message}`);
   }
-  if (status !== 0 && status !== 1) throw new Error(`flock(1) ended with status ${status}`);
+  if (status !== 0 && status !== 1) throw new Error(`flock(1) exited with status ${status}`);
   return status === 0;
 }

@@ -198,7 +198,11 @@ export class FsDisk implements Disk, FileTools {
       // Making parents costs the runtimes several calls, and nearly always there are some.
       if (isMade(path)) return;
       if (fs.statSync(path, { throwIfNoEntry: false })?.isDirectory() === false) {
-        throw new DiskError("not-a-directory", path, `make directory ${path}: a file is in its place`);
+        throw new DiskError(
+          "not-a-directory",
+          path,
+          `create directory ${path}: a file with this name exists`,
+        );
       }
       fs.mkdirSync(path, { recursive: true });
     });
@@ -263,7 +267,7 @@ export class FsDisk implements Disk, FileTools {
   }
 
   space(path: string): DiskSpace {
-    return onDisk("ask the space of", path, () => {
+    return onDisk("get the free space of", path, () => {
       const { bsize, blocks, bavail } = fs.statfsSync(path);
       return { totalBytes: bsize * blocks, freeBytes: bsize * bavail };
     });

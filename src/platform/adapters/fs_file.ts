@@ -70,7 +70,7 @@ export class FsFile implements DiskFile {
       let done = 0;
       while (done < bytes.length) {
         const wrote = fs.writeSync(this.#descriptor, bytes, done, bytes.length - done, position + done);
-        if (wrote === 0) throw new Error(`the system took none of ${bytes.length - done} bytes`);
+        if (wrote === 0) throw new Error(`the system wrote 0 of ${bytes.length - done} bytes`);
         done += wrote;
       }
     } catch (error) {
@@ -146,7 +146,7 @@ export class FsFile implements DiskFile {
   }
 
   isCached(position: number, length: number): boolean {
-    this.#mustBeOpen("ask the cache of");
+    this.#mustBeOpen("check the page cache for");
     return this.#tools.isCached?.(this.#descriptor, position, length) ?? false;
   }
 

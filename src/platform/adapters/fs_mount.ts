@@ -147,7 +147,7 @@ export class FsMount implements Mount {
       let isLate = false;
       const timer = systemTimers.after(this.#answerMs, () => {
         isLate = true;
-        reject(new DiskError("io", path, `${action} ${path}: no answer for ${this.#answerMs / 1000} s`));
+        reject(new DiskError("io", path, `${action} ${path}: no response for ${this.#answerMs / 1000} s`));
       });
       void this.#threads.run(async () => {
         if (isLate && options.always !== true) return;

@@ -78,17 +78,19 @@ export class Http1Input {
     const encoding = headers.get("transfer-encoding");
     const length = headers.get("content-length");
     if (encoding !== null) {
-      if (length !== null || isHttp10) throw new BadRequestError(400, "a body has one length");
+      if (length !== null || isHttp10) {
+        throw new BadRequestError(400, "the request has conflicting body lengths");
+      }
       if (encoding.toLowerCase() !== "chunked") {
         throw new BadRequestError(
           501,
-          `the transfer-encoding "${encoding}" is not known here; wanted chunked`,
+          `unsupported transfer-encoding "${encoding}"; expected chunked`,
         );
       }
       return this.#chunks();
     }
     if (length === null || length === "0") return null;
-    if (!/^\d{1,15}$/.test(length)) throw new BadRequestError(400, `"${length}" is not a length`);
+    if (!/^\d{1,15}$/.test(length)) throw new BadRequestError(400, `invalid content-length "${length}"`);
     const bytes = Number(length);
     return bytes <= this.waitingBytes ? this.#take(bytes) : this.#parts(bytes);
   }
@@ -97,7 +99,7 @@ export class Http1Input {
     const roomBytes = Math.min(length, MAX_PART_BYTES);
     if (this.#reading === null && this.#space.length < roomBytes) this.#makeRoom(roomBytes);
     for (let left = length; left > 0;) {
-      if (this.waitingBytes === 0 && !await this.more()) throw new Error("the client left");
+      if (this.waitingBytes === 0 && !await this.more()) throw new Error("the client disconnected");
       const part = this.#take(Math.min(left, this.waitingBytes, MAX_PART_BYTES));
       left -= part.length;
       yield part;
@@ -116,10 +118,10 @@ export class Http1Input {
   async *#chunks(): AsyncGenerator<Bytes, void> {
     while (true) {
       const size = /^([0-9a-f]{1,8})[ \t]*(;.*)?$/i.exec(await this.#line())?.[1];
-      if (size === undefined) throw new Error("a chunk has no length");
+      if (size === undefined) throw new Error("invalid chunk size");
       if (/^0+$/.test(size)) break;
       yield* this.#parts(parseInt(size, 16));
-      if (await this.#line() !== "") throw new Error("a chunk is longer than its length");
+      if (await this.#line() !== "") throw new Error("a chunk is longer than its declared size");
     }
     // Trailers are ignored.
     while (await this.#line() !== "");
@@ -127,7 +129,7 @@ export class Http1Input {
 
   async #line(): Promise<string> {
     const line = await this.#until("\r\n", MAX_LINE_BYTES);
-    if (line === null) throw new Error("the client left");
+    if (line === null) throw new Error("the client disconnected");
     return line.slice(0, -2);
   }
 
@@ -140,7 +142,9 @@ export class Http1Input {
         this.#from += at + end.length;
         return waiting.toString("latin1", 0, at + end.length);
       }
-      if (waiting.length >= maxBytes) throw new BadRequestError(431, `a head has at most ${maxBytes} bytes`);
+      if (waiting.length >= maxBytes) {
+        throw new BadRequestError(431, `the request headers exceed ${maxBytes} bytes`);
+      }
       if (!await this.more()) return null;
     }
   }
@@ -154,22 +158,22 @@ export class Http1Input {
 /** Throws {@link BadRequestError} for heads that other programs may parse differently. */
 function headOf(text: string): RequestHead {
   if (/\r(?!\n)|[^\r]\n|\0/.test(text)) {
-    throw new BadRequestError(400, "a head has lines that end with CR LF");
+    throw new BadRequestError(400, "header lines must end with CR LF");
   }
   const [first = "", ...lines] = text.slice(0, -4).split("\r\n");
   const [, method, target, version] = /^([A-Za-z-]+) ([\x21-\xff]+) HTTP\/(\d\.\d)$/.exec(first) ?? [];
   if (method === undefined || target === undefined) {
-    throw new BadRequestError(400, "this is no request of HTTP/1.1");
+    throw new BadRequestError(400, "invalid HTTP/1.1 request line");
   }
-  if (version !== "1.1" && version !== "1.0") throw new BadRequestError(505, "wanted HTTP/1.1");
+  if (version !== "1.1" && version !== "1.0") throw new BadRequestError(505, "expected HTTP/1.1");
   const headers = new Headers();
   for (const line of lines) {
     const [, name, value] = /^([!#$%&'*+.^_`|~\w-]+):[ \t]*(.*)$/s.exec(line) ?? [];
-    if (name === undefined) throw new BadRequestError(400, "a header is NAME: VALUE");
+    if (name === undefined) throw new BadRequestError(400, "invalid header; expected NAME: VALUE");
     headers.append(name, value!);
   }
   const isHttp10 = version === "1.0";
-  if (!isHttp10 && !headers.has("host")) throw new BadRequestError(400, "a request of HTTP/1.1 has a Host");
+  if (!isHttp10 && !headers.has("host")) throw new BadRequestError(400, "missing Host header");
   const isKept = !isHttp10 && !/\bclose\b/i.test(headers.get("connection") ?? "");
   return { method, target, headers, isKept, isHttp10 };
 }

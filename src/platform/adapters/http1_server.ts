@@ -123,7 +123,7 @@ class ServedConnection {
       const hasBody = method !== "GET" && method !== "HEAD" && body !== null;
       const init = { method, headers, body: hasBody ? body : null, duplex: "half" } as RequestInit;
       if (!METHODS.has(method) || !URL.canParse(url)) {
-        return new Response(`${method} ${target} is not served here\n`, { status: 400 });
+        return new Response(`${method} ${target} is not supported\n`, { status: 400 });
       }
       return await this.#serving.handler(new Request(url, init), { remote });
     } catch {

@@ -9,14 +9,14 @@ import { handshakeError } from "./tls_errors.ts";
 type Meaning = readonly [code: NetworkErrorCode, reason: string];
 
 const refused: Meaning = ["refused", "connection refused"];
-const reset: Meaning = ["reset", "the peer cut the connection"];
-const timeout: Meaning = ["timeout", "the peer does not answer"];
+const reset: Meaning = ["reset", "connection reset by peer"];
+const timeout: Meaning = ["timeout", "the connection timed out"];
 const inUse: Meaning = ["address-in-use", "the address is in use"];
 const unresolved: Meaning = ["unresolved", "the name cannot be resolved"];
 const denied: Meaning = ["denied", "permission denied"];
 const closed: Meaning = ["closed", "the connection is closed"];
-const foreign: Meaning = ["io", "this machine does not have the address"];
-const unreachable: Meaning = ["io", "there is no way to the address"];
+const foreign: Meaning = ["io", "the address is not available on this machine"];
+const unreachable: Meaning = ["io", "no route to host"];
 
 /** By the error code of libuv or the name of Deno's class. */
 const meanings: Readonly<Record<string, Meaning>> = {
@@ -85,7 +85,7 @@ export function closedError(action: string, address: Address): NetworkError {
 export function connectTimeoutError(address: Address, timeoutMs: number): NetworkError {
   return new NetworkError(
     "timeout",
-    `connect to ${formatAddress(address)}: no answer within ${timeoutMs} ms`,
+    `connect to ${formatAddress(address)}: timed out after ${timeoutMs} ms`,
   );
 }
 

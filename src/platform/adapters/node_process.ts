@@ -83,7 +83,7 @@ class NodeOutput implements OutputStream {
 
 function writeError(error: Error): Error {
   const gone = ["EPIPE", "ERR_STREAM_DESTROYED"].includes(String((error as { code?: unknown }).code));
-  return gone ? new BrokenPipeError("write: nobody reads any more") : diskError("write", "the output", error);
+  return gone ? new BrokenPipeError("write: broken pipe") : diskError("write", "the output", error);
 }
 
 /** The process as Bun or Node gives it. */

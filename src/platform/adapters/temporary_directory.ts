@@ -8,5 +8,5 @@ import { onDisk } from "./disk_errors.ts";
 /** Creates an empty directory that only its owner can use. Throws `DiskError`. */
 export function makeTemporaryDirectory(prefix: string): string {
   const parent = tmpdir();
-  return onDisk("make a temporary directory in", parent, () => mkdtempSync(join(parent, prefix)));
+  return onDisk("create a temporary directory in", parent, () => mkdtempSync(join(parent, prefix)));
 }

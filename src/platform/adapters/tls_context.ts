@@ -66,7 +66,7 @@ export class SystemTlsContext implements TlsContext {
     { peer, distrust }: TlsSession,
     { checksHost, hosts = [server.host] }: TlsClientSide,
   ): NetworkError | null {
-    if (peer === null) return tlsError(server, "the server shows no certificate");
+    if (peer === null) return tlsError(server, "the server sent no certificate");
     if (distrust !== null) return tlsError(server, `the server's certificate is not trusted: ${distrust}`);
     if (!checksHost) return null;
     const certificate = new X509Certificate(peer);

@@ -5,24 +5,24 @@ import { type Address, NetworkError } from "../network.ts";
 
 /** By a part of OpenSSL's name, the first that fits. */
 const failures: readonly (readonly [part: string, reason: string])[] = [
-  ["HTTP_REQUEST", "what came is HTTP, not TLS"],
-  ["HTTPS_PROXY_REQUEST", "what came is HTTP, not TLS"],
-  ["WRONG_VERSION_NUMBER", "what came is not TLS"],
-  ["InvalidContentType", "what came is not TLS"],
+  ["HTTP_REQUEST", "received HTTP instead of TLS"],
+  ["HTTPS_PROXY_REQUEST", "received HTTP instead of TLS"],
+  ["WRONG_VERSION_NUMBER", "received data that is not TLS"],
+  ["InvalidContentType", "received data that is not TLS"],
   ["UNSUPPORTED_PROTOCOL", "the two sides have no TLS version in common"],
   ["ALERT_PROTOCOL_VERSION", "the two sides have no TLS version in common"],
   ["SignatureAlgorithmsExtensionRequired", "the two sides have no TLS version in common"],
   ["NO_SHARED_CIPHER", "the two sides have no cipher suite in common"],
-  ["PEER_DID_NOT_RETURN_A_CERTIFICATE", "the client shows no certificate, and has to"],
-  ["CERTIFICATE_REQUIRED", "the server wants a client certificate"],
-  ["ALERT_UNKNOWN_CA", "the other side does not trust the authority of this side's certificate"],
-  ["ALERT_CERTIFICATE_EXPIRED", "the other side says that this side's certificate has expired"],
-  ["ALERT_CERTIFICATE_UNKNOWN", "the other side does not accept this side's certificate"],
-  ["ALERT_BAD_CERTIFICATE", "the other side does not accept this side's certificate"],
+  ["PEER_DID_NOT_RETURN_A_CERTIFICATE", "the client sent no certificate, but one is required"],
+  ["CERTIFICATE_REQUIRED", "the server requires a client certificate"],
+  ["ALERT_UNKNOWN_CA", "the peer does not trust the CA of the local certificate"],
+  ["ALERT_CERTIFICATE_EXPIRED", "the peer reports that the local certificate has expired"],
+  ["ALERT_CERTIFICATE_UNKNOWN", "the peer rejected the local certificate"],
+  ["ALERT_BAD_CERTIFICATE", "the peer rejected the local certificate"],
   // OpenSSL's clients end a handshake of TLS 1.3 with an alert in plain text, which BoringSSL cannot read.
-  ["BAD_PACKET_LENGTH", "the other side gave up, as clients do that do not trust this side's certificate"],
-  ["UNEXPECTED_EOF_WHILE_READING", "the other side left before it was agreed on"],
-  ["ALERT_HANDSHAKE_FAILURE", "the other side accepts none of what this side offers"],
+  ["BAD_PACKET_LENGTH", "the peer aborted the handshake; it may not trust the local certificate"],
+  ["UNEXPECTED_EOF_WHILE_READING", "the peer disconnected during the handshake"],
+  ["ALERT_HANDSHAKE_FAILURE", "the peer supports none of the offered TLS parameters"],
 ];
 
 /** What is wrong with a certificate, by OpenSSL's names. */
@@ -30,14 +30,14 @@ const distrusts: Readonly<Record<string, string>> = {
   CERT_HAS_EXPIRED: "it has expired",
   CERT_NOT_YET_VALID: "it is not valid yet",
   CERT_REVOKED: "it was revoked",
-  DEPTH_ZERO_SELF_SIGNED_CERT: "it is signed by itself and not among the trusted ones",
+  DEPTH_ZERO_SELF_SIGNED_CERT: "it is self-signed and not trusted",
   SELF_SIGNED_CERT_IN_CHAIN: "the authority that issued it is not trusted",
   UNABLE_TO_GET_ISSUER_CERT: "the authority that issued it is not trusted",
   UNABLE_TO_GET_ISSUER_CERT_LOCALLY: "the authority that issued it is not trusted",
   UNABLE_TO_VERIFY_LEAF_SIGNATURE: "the authority that issued it is not trusted",
-  CERT_SIGNATURE_FAILURE: "the authority that it names has not signed it",
-  INVALID_PURPOSE: "it is not meant for this side of a connection",
-  INVALID_CA: "it was issued by a certificate that may not issue any",
+  CERT_SIGNATURE_FAILURE: "its signature does not match its issuer",
+  INVALID_PURPOSE: "its key usage does not allow this role (client or server)",
+  INVALID_CA: "its issuer is not a CA",
 };
 
 /** The message for a runtime's certificate error: a name of OpenSSL or an error with it as its code. */
@@ -68,7 +68,7 @@ export function handshakeError(peer: Address, cause: unknown): NetworkError {
 export function endedError(peer: Address): NetworkError {
   return new NetworkError(
     "reset",
-    `TLS with ${formatAddress(peer)}: the other side left before it was agreed on`,
+    `TLS with ${formatAddress(peer)}: the peer disconnected during the handshake`,
   );
 }
 

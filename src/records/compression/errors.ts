@@ -16,7 +16,10 @@ export class DecompressError extends DecodeError {
 
 /** A payload whose output would exceed `maxOutputBytes`. */
 export function bomb(codec: string, maxOutputBytes: number): DecompressError {
-  return new DecompressError("bomb", `decompress ${codec}: more than the ${maxOutputBytes} bytes allowed`);
+  return new DecompressError(
+    "bomb",
+    `decompress ${codec}: the output exceeds the limit of ${maxOutputBytes} bytes`,
+  );
 }
 
 /** A malformed payload. */

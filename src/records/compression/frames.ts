@@ -8,7 +8,7 @@ const SKIPPABLE_MAGIC = 0x184d2a5;
 
 /** Throws DecompressError unless `length` bytes follow at `at`; `what` is the part of the format that they hold. */
 export function need(codec: string, bytes: Uint8Array, at: number, length: number, what: string): void {
-  if (length > bytes.length - at) throw corrupt(codec, `${what} is cut off`);
+  if (length > bytes.length - at) throw corrupt(codec, `${what} is truncated`);
 }
 
 /**
@@ -22,7 +22,7 @@ export function findFrame(codec: string, bytes: Uint8Array, from: number, magic:
     const found = uint32At(bytes, at);
     if (found === magic) break;
     if (found >>> 4 !== SKIPPABLE_MAGIC) {
-      throw corrupt(codec, `magic 0x${found.toString(16)} is not that of a frame`);
+      throw corrupt(codec, `invalid frame magic 0x${found.toString(16)}`);
     }
     const length = uint32At(bytes, at + 4);
     need(codec, bytes, at + 8, length, "a skippable frame");

@@ -56,7 +56,7 @@ function readDescriptor(bytes: Uint8Array, at: number): FrameDescriptor {
   if ((flags & 2) !== 0 || (descriptor & 0x8f) !== 0) throw corrupt("lz4", "reserved bits are set");
   if ((flags & 1) !== 0) throw corrupt("lz4", "a frame needs a dictionary");
   const sizeCode = descriptor >>> 4;
-  if (sizeCode < 4) throw corrupt("lz4", `block size code ${sizeCode}`);
+  if (sizeCode < 4) throw corrupt("lz4", `invalid block size code ${sizeCode}`);
   let end = at + 2;
   let contentBytes: number | null = null;
   if ((flags & 8) !== 0) {
@@ -66,7 +66,7 @@ function readDescriptor(bytes: Uint8Array, at: number): FrameDescriptor {
   }
   need("lz4", bytes, end, 1, "a header checksum");
   if (bytes[end] !== ((xxh32(bytes, at, end) >>> 8) & 255)) {
-    throw corrupt("lz4", "the header checksum differs");
+    throw corrupt("lz4", "header checksum mismatch");
   }
   return {
     blocksIndependent: (flags & 0x20) !== 0,
@@ -93,19 +93,22 @@ function* readFrame(bytes: Uint8Array, from: number, output: Output): Generator<
     if (size > frame.maxBlockBytes) throw corrupt("lz4", `a block of ${size} bytes`);
     need("lz4", bytes, at, size + (frame.blockChecksums ? 4 : 0), "a block");
     if (frame.blockChecksums && xxh32(bytes, at, at + size) !== uint32At(bytes, at + size)) {
-      throw corrupt("lz4", "a block's checksum differs");
+      throw corrupt("lz4", "block checksum mismatch");
     }
     readBlock(bytes, at, size, { frame, isCompressed: word < UNCOMPRESSED_BIT, startedAt }, output);
     at += size + (frame.blockChecksums ? 4 : 0);
     yield;
   }
   if (frame.contentBytes !== null && output.length - startedAt !== frame.contentBytes) {
-    throw corrupt("lz4", `${output.length - startedAt} bytes where the frame says ${frame.contentBytes}`);
+    throw corrupt(
+      "lz4",
+      `got ${output.length - startedAt} bytes, but the frame declares ${frame.contentBytes}`,
+    );
   }
   if (!frame.contentChecksum) return at;
   need("lz4", bytes, at, 4, "a content checksum");
   if ((yield* xxh32Steps(output.buffer, startedAt, output.length)) !== uint32At(bytes, at)) {
-    throw corrupt("lz4", "the content checksum differs");
+    throw corrupt("lz4", "content checksum mismatch");
   }
   return at + 4;
 }

@@ -167,6 +167,6 @@ export function* snappyElementSteps(
   }
   release();
   if (at !== end || done !== outEnd) {
-    throw corrupt("snappy", `the elements are malformed or do not give ${target.length} bytes`);
+    throw corrupt("snappy", `the data is malformed or does not decompress to ${target.length} bytes`);
   }
 }

@@ -41,10 +41,10 @@ export function* snappySteps(bytes: Uint8Array, output: Output): Generator<void,
       at += HEADER.length;
       continue;
     }
-    if (bytes.length - at < 4) throw corrupt("snappy", "a chunk length is cut off");
+    if (bytes.length - at < 4) throw corrupt("snappy", "a chunk length is truncated");
     const size = ((bytes[at]! << 24) | (bytes[at + 1]! << 16) | (bytes[at + 2]! << 8) | bytes[at + 3]!) >>> 0;
     at += 4;
-    if (size > bytes.length - at) throw corrupt("snappy", `a chunk of ${size} bytes is cut off`);
+    if (size > bytes.length - at) throw corrupt("snappy", `a chunk of ${size} bytes is truncated`);
     yield* rawSteps(bytes, at, at + size, output);
     at += size;
     yield;
@@ -71,11 +71,11 @@ function readPreamble(
     if (outputBytes > 0xffffffff) break;
     if (outputBytes > maxBytes) throw bomb("snappy", maxBytes);
     if (outputBytes > (to - from) * MAX_RATIO) {
-      throw corrupt("snappy", `${outputBytes} bytes cannot come from ${to - from}`);
+      throw corrupt("snappy", `invalid uncompressed length ${outputBytes} for ${to - from} bytes of input`);
     }
     return { outputBytes, elementsAt: from + index + 1 };
   }
-  throw corrupt("snappy", "the length in front is malformed");
+  throw corrupt("snappy", "the length prefix is malformed");
 }
 
 /** `bytes` as a xerial stream, the only form that every Java client reads. */

@@ -34,7 +34,7 @@ function spareZstd(): SpareZstd {
   if (spare !== undefined) return spare;
   throw new DecompressError(
     "unsupported",
-    "zstd: this runtime's node:zlib has none; use Deno, Bun or Node 22.15+",
+    "zstd: not supported by this runtime's node:zlib; use Deno, Bun or Node 22.15+",
   );
 }
 
@@ -148,7 +148,7 @@ function decompressBySpare(
   if (content !== null) return content;
   throw capacity === room
     ? bomb("zstd", room)
-    : corrupt("zstd", `more than the ${capacity} bytes of its frame`);
+    : corrupt("zstd", `the output exceeds the ${capacity} bytes that the frame declares`);
 }
 
 function appendAll(output: Output, bytes: Uint8Array): void {
@@ -166,7 +166,7 @@ function decompressFrame(frame: Frame, room: number): Uint8Array<ArrayBuffer> {
 
 function checkContent(saidBytes: number | null, bytes: number): void {
   if (saidBytes === null || saidBytes === bytes) return;
-  throw corrupt("zstd", `${bytes} bytes where the frame says ${saidBytes}`);
+  throw corrupt("zstd", `got ${bytes} bytes, but the frame declares ${saidBytes}`);
 }
 
 /** `level` is -131072 to 22. */

@@ -70,7 +70,7 @@ export class HelperProcess implements Helper {
     const bytes = await readBytes(this.#child.stdout, GREETING.length).catch(() => null);
     if (bytes === null) throw await this.#failure();
     if (decodeUtf8(bytes, 0, bytes.length) === GREETING) return;
-    throw new HelperError("is not of this version; restart this process if the program was replaced");
+    throw new HelperError("has a different version; restart this process if the executable was replaced");
   }
 
   async run(job: Job, body: readonly Uint8Array[]): Promise<Message<Reply>> {
@@ -94,13 +94,13 @@ export class HelperProcess implements Helper {
     this.stop();
     const [code, words] = await Promise.all([this.#child.ended, this.#lastWords]);
     const line = words.split("\n").findLast((one) => one.startsWith(`${LIMIT_MARK}{`));
-    if (line === undefined) return new HelperError(`ended with code ${code}${words && `: ${words.trim()}`}`);
+    if (line === undefined) return new HelperError(`exited with code ${code}${words && `: ${words.trim()}`}`);
     const { limit, place } = JSON.parse(line.slice(LIMIT_MARK.length));
     const { maxMs, maxMemoryBytes } = this.#limits;
     return new LimitError(
       limit === "memory"
-        ? `it takes more than ${humanBytes(maxMemoryBytes)} of memory (schema.job.max.memory.bytes)`
-        : `it takes more than ${maxMs} ms of processor time (schema.job.max.ms)`,
+        ? `it needs more than ${humanBytes(maxMemoryBytes)} of memory (schema.job.max.memory.bytes)`
+        : `it needs more than ${maxMs} ms of processor time (schema.job.max.ms)`,
       place,
     );
   }

@@ -143,7 +143,7 @@ class Comparison {
     const [source, second] = writer.fields.filter((one) => names.has(one.name));
     if (second !== undefined) {
       const fields = `${source!.name} and ${second.name}`;
-      return this.#report("NAME_MISMATCH", path, `${field.name} stands for more than one field: ${fields}`);
+      return this.#report("NAME_MISMATCH", path, `${field.name} matches more than one field: ${fields}`);
     }
     if (source !== undefined) return this.canRead(field.type, source.type, below(path, "type"));
     return field.default !== undefined ||

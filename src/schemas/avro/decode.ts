@@ -29,7 +29,7 @@ export function decoderOf(type: AvroType): Copy {
   const copy = copierOf(type);
   return (reader, output) => {
     copy(reader, output);
-    if (reader.remaining > 0) output.remark(`${reader.remaining} bytes follow that are none of the schema`);
+    if (reader.remaining > 0) output.remark(`${reader.remaining} unexpected bytes after the value`);
   };
 }
 
@@ -40,7 +40,9 @@ function copierOf(type: AvroType): Copy {
     case "boolean":
       return (reader, output) => {
         const byte = reader.readUint8();
-        output.json(byte < 2 ? `${byte === 1}` : output.path.fail(`a boolean is 0 or 1, not ${byte}`));
+        output.json(
+          byte < 2 ? `${byte === 1}` : output.path.fail(`invalid boolean ${byte}; expected 0 or 1`),
+        );
       };
     case "int":
     case "long":
@@ -82,7 +84,9 @@ function integerCopier(type: PrimitiveType): Copy {
   const readable = readableNumber(type);
   return (reader, output) => {
     const value = reader.readVarlong();
-    if (type.kind === "int" && value !== (Number(value) | 0)) output.path.fail(`${value} is no int`);
+    if (type.kind === "int" && value !== (Number(value) | 0)) {
+      output.path.fail(`${value} is out of range for an int`);
+    }
     const shown = readable?.show(value) ?? null;
     if (shown === null) output.long(value);
     else output.json(`"${shown}"`);
@@ -165,10 +169,10 @@ function branchCopier(union: UnionType, index: number): Copy {
 
 function choose<T>(choices: readonly T[], what: string, reader: ByteReader, output: JsonOutput): T {
   const index = reader.readVarlong();
-  return choices[Number(index)] ?? output.path.fail(`there is no ${what} ${index}`);
+  return choices[Number(index)] ?? output.path.fail(`unknown ${what} ${index}`);
 }
 
 function readLength(reader: ByteReader, output: JsonOutput): number {
   const length = reader.readVarlong();
-  return length >= 0 ? Number(length) : output.path.fail(`a length cannot be ${length}`);
+  return length >= 0 ? Number(length) : output.path.fail(`invalid length ${length}`);
 }

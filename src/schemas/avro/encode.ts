@@ -82,7 +82,7 @@ class Encoder {
     if (choice === undefined) return this.#refuse(type, value);
     if (second !== undefined) {
       const names = [choice, second].map(({ index }) => `{"${nameOf(type.branches[index]!)}": ...}`);
-      this.#path.fail(`${shown(value)} fits more than one branch: write ${names.join(" or ")}`);
+      this.#path.fail(`${shown(value)} matches more than one union branch: write ${names.join(" or ")}`);
     }
     this.writer.writeVarlong(choice.index);
     this.value(type.branches[choice.index]!, choice.value, isDefault);
@@ -94,9 +94,8 @@ class Encoder {
     const both = isDefault ? null : bothReadings(type, value);
     if (both !== null) {
       this.#path.fail(
-        `${shown(value)} is ambiguous: ${both[0]} as digits, and ${
-          both[1]
-        } as the bytes of Avro's own JSON; wanted the number without quotes`,
+        `${shown(value)} is ambiguous: it is ${both[0]} as digits, and ${both[1]} as bytes in Avro's JSON ` +
+          "encoding; write the number without quotes",
       );
     }
     switch (type.kind) {
@@ -141,7 +140,7 @@ class Encoder {
 
   #refuse(type: AvroType, value: unknown): never {
     const wanted = describe(type);
-    return this.#path.fail(`wanted ${wanted.slice(0, MAX_SHOWN)}, not ${shown(value)}`);
+    return this.#path.fail(`expected ${wanted.slice(0, MAX_SHOWN)}, not ${shown(value)}`);
   }
 }
 

@@ -123,13 +123,13 @@ function decimal(precision: number, scale: number, size: number | null): Readabl
   return {
     show(bytes, onInvalid) {
       if (bytes.length === 0 || bytes.length > MAX_DIGITS) {
-        onInvalid?.(`a decimal cannot have ${bytes.length} bytes`);
+        onInvalid?.(`invalid decimal of ${bytes.length} bytes`);
         return null;
       }
       const value = BigInt.asIntN(bytes.length * 8, BigInt(`0x${toHex(bytes)}`));
       const unsigned = String(value < 0n ? -value : value);
       if (unsigned.length > precision) {
-        onInvalid?.(`a decimal has ${precision} digits, not ${unsigned.length}`);
+        onInvalid?.(`the decimal's precision is ${precision} digits, but the value has ${unsigned.length}`);
       }
       const digits = unsigned.padStart(scale + 1, "0");
       const point = digits.length - scale;

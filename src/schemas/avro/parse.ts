@@ -56,7 +56,7 @@ export class Parser {
     if (typeof json === "string") return this.#named(json, namespace);
     if (Array.isArray(json)) return this.#union(json, namespace);
     if (!isFields(json)) {
-      throw new SchemaError(`A schema is a name, an object or an array, not ${shown(json)}`);
+      throw new SchemaError(`Invalid schema ${shown(json)}; expected a name, an object or an array`);
     }
     const kind = json["type"];
     if (typeof kind !== "string") throw new SchemaError(`No type: ${shown(json)}`);
@@ -133,7 +133,7 @@ export class Parser {
   }
 
   #field(json: unknown, namespace: string): Field {
-    if (!isFields(json)) throw new SchemaError(`A field is an object, not ${shown(json)}`);
+    if (!isFields(json)) throw new SchemaError(`Invalid field ${shown(json)}; expected an object`);
     const name = json["name"];
     if (typeof name !== "string") throw new SchemaError(`No field name: ${shown(json)}`);
     checkName(name);
@@ -141,7 +141,7 @@ export class Parser {
     const order = String(json["order"] ?? "ascending").toLowerCase() as Field["order"];
     if (!ORDERS.includes(order)) {
       throw new SchemaError(
-        `Invalid order of field ${name}: ${shown(json["order"])} is none of ${ORDERS.join(", ")}`,
+        `Invalid order of field ${name}: ${shown(json["order"])}; expected one of ${ORDERS.join(", ")}`,
       );
     }
     return {

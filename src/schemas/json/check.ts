@@ -96,9 +96,9 @@ const WANTED: Readonly<Record<string, string>> = {
   maxItems: "have at most % items",
   minProperties: "have at least % fields",
   maxProperties: "have at most % fields",
-  uniqueItems: "have no item twice",
-  false: "not be there",
-  not: 'not fit the schema in "not"',
+  uniqueItems: "have no duplicate items",
+  false: "be absent",
+  not: 'not match the schema in "not"',
 };
 
 function wantedBy({ keyword, keywordLocation, error }: OutputUnit, lookup: Fields): string {

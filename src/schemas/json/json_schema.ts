@@ -30,7 +30,7 @@ function parseJson(text: string, what: string): unknown {
     checkNesting(text);
     return JSON.parse(text);
   } catch (error) {
-    throw new SchemaError(`${what} is not JSON that can be used${placeOfError(text)}: ${messageOf(error)}`);
+    throw new SchemaError(`${what} is not valid JSON${placeOfError(text)}: ${messageOf(error)}`);
   }
 }
 

@@ -102,7 +102,7 @@ class Unifier {
       }
       next = schema["$ref"];
     }
-    throw new SchemaError(`${path}/$ref: "${reference}" leads to more than ${MAX_HOPS} references in a row`);
+    throw new SchemaError(`${path}/$ref: "${reference}" starts a chain of more than ${MAX_HOPS} references`);
   }
 
   /** The value of a keyword, which `at` tells the place of. */
@@ -139,7 +139,7 @@ function plainValue(value: unknown, form: Form, path: string): unknown {
 const isText = (value: unknown) => typeof value === "string";
 
 const PLAIN_FORMS: { readonly [form in Form]?: readonly [(value: unknown) => boolean, string] } = {
-  count: [(value) => Number.isInteger(value) && value as number >= 0, "a whole number from 0"],
+  count: [(value) => Number.isInteger(value) && value as number >= 0, "a non-negative integer"],
   number: [(value) => typeof value === "number", "a number"],
   flag: [(value) => typeof value === "boolean", "true or false"],
   text: [isText, "a string"],

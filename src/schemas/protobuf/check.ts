@@ -36,9 +36,11 @@ function checkEnum(
   isOpen: boolean,
 ) {
   const numbers = values.map((value) => value.number);
-  if (values.length === 0) throw new SchemaError(`${name} has no value; wanted at least one`);
+  if (values.length === 0) throw new SchemaError(`${name} has no value; expected at least one`);
   if (isOpen && numbers[0] !== 0) {
-    throw new SchemaError(`${name}: the first value ${values[0]!.name} is ${numbers[0]}; wanted 0 in proto3`);
+    throw new SchemaError(
+      `${name}: the first value ${values[0]!.name} is ${numbers[0]}; expected 0 in proto3`,
+    );
   }
   const hasAliases = options?.uninterpretedOption.some((option) =>
     option.name[0]!.namePart === "allow_alias" && option.identifierValue === "true"
@@ -52,7 +54,7 @@ function checkNames(where: string, names: readonly string[], reserved: readonly 
   const seen = new Set<string>();
   const taken = new Set(reserved);
   for (const name of names) {
-    if (seen.has(name)) throw new SchemaError(`${where} has two members that are called ${name}`);
+    if (seen.has(name)) throw new SchemaError(`${where} has two members named ${name}`);
     if (taken.has(name)) throw new SchemaError(`${where}: the name ${name} is reserved`);
     seen.add(name);
   }

@@ -15,14 +15,16 @@ import {
 import type { Incompatibility } from "../schema.ts";
 
 const RULES = {
-  PACKAGE_CHANGED: "the reader schema has another package than the writer schema",
+  PACKAGE_CHANGED: "the reader schema has a different package than the writer schema",
   MESSAGE_REMOVED: "the reader schema is missing a message of the writer schema",
   FIELD_KIND_CHANGED:
     "only one of the reader schema and the writer schema has a message or map for the field",
   FIELD_SCALAR_KIND_CHANGED:
-    "the reader schema and the writer schema have types for the field that are written in different ways",
-  FIELD_NAMED_TYPE_CHANGED: "the field is another message in the reader schema than in the writer schema",
-  FIELD_NUMERIC_LABEL_CHANGED: "the number has another label in the reader schema than in the writer schema",
+    "the field has incompatible wire types in the reader schema and the writer schema",
+  FIELD_NAMED_TYPE_CHANGED:
+    "the field has a different message type in the reader schema than in the writer schema",
+  FIELD_NUMERIC_LABEL_CHANGED:
+    "the field has a different label in the reader schema than in the writer schema",
   REQUIRED_FIELD_ADDED: "the reader schema requires a field that the writer schema does not have",
   REQUIRED_FIELD_REMOVED: "the reader schema is missing a field that the writer schema requires",
   ONEOF_FIELD_REMOVED: "the reader schema is missing a field in a oneof of the writer schema",

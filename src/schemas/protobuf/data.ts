@@ -31,7 +31,7 @@ export function typeNameIn(file: DescFile, data: Uint8Array): string {
   try {
     return messageAt(file, readPath(new ByteReader(data))).typeName;
   } catch (error) {
-    throw new SchemaError(`Cannot tell the type of the message: ${messageOf(error)}`);
+    throw new SchemaError(`Cannot determine the message type: ${messageOf(error)}`);
   }
 }
 
@@ -53,7 +53,7 @@ export function findMessage(file: DescFile, name: string): PlacedMessage {
   const found = all.find(({ type }) => wanted.includes(type.typeName));
   if (found !== undefined) return found;
   const names = all.map(({ type }) => type.typeName).slice(0, MAX_NAMED).join(", ");
-  throw new SchemaError(`the schema has no message "${name}"; wanted one of ${names}`);
+  throw new SchemaError(`the schema has no message "${name}"; expected one of ${names}`);
 }
 
 function* placed(
@@ -91,7 +91,7 @@ function writePath(writer: ByteWriter, path: readonly number[]): void {
 function readPath(reader: ByteReader): readonly number[] {
   const count = reader.readVarint();
   if (count === 0) return FIRST;
-  if (count < 0 || count > reader.remaining) throw new SchemaError(`the path to its type has ${count} parts`);
+  if (count < 0 || count > reader.remaining) throw new SchemaError(`invalid message index count ${count}`);
   return Array.from({ length: count }, () => reader.readVarint());
 }
 

@@ -69,7 +69,7 @@ class Files {
 
   get #flaw(): string | null {
     const [name] = this.#missing;
-    return name === undefined ? null : `it imports "${name}", which is none of its references`;
+    return name === undefined ? null : `it imports "${name}", which is not among its references`;
   }
 
   #imports({ dependency }: FileDescriptorProto): DescFile[] {

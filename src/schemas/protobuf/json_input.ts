@@ -85,7 +85,7 @@ function withDoubles(value: unknown): JsonValue {
   const number = Number(value.text);
   const digits = integerDigits(value);
   if (Number.isFinite(number) && (digits === undefined || BigInt(digits) === BigInt(number))) return number;
-  throw new SchemaError(`${quoted(value)} does not fit the double of a ${GOOGLE}Value; put it in quotes`);
+  throw new SchemaError(`${quoted(value)} does not fit in the double of a ${GOOGLE}Value; put it in quotes`);
 }
 
 function integerDigits(value: unknown): string | undefined {
@@ -95,12 +95,12 @@ function integerDigits(value: unknown): string | undefined {
 /** The library reads February 30 as a day in March, and "1s500ms" as one second. */
 function checkTime(text: string, typeName: string): void {
   if (typeName === `${GOOGLE}Duration` && !DURATION.test(text)) {
-    throw new SchemaError(`invalid ${typeName} ${quoted(text)}; wanted seconds such as "1.5s"`);
+    throw new SchemaError(`invalid ${typeName} ${quoted(text)}; expected seconds such as "1.5s"`);
   }
   if (typeName !== `${GOOGLE}Timestamp`) return;
   const day = text.slice(0, 10);
   const midnight = new Date(`${day}T00:00:00Z`);
   if (Number.isNaN(midnight.getTime()) || !midnight.toISOString().startsWith(day)) {
-    throw new SchemaError(`invalid ${typeName} ${quoted(text)}; wanted a date that exists, as in RFC 3339`);
+    throw new SchemaError(`invalid ${typeName} ${quoted(text)}; expected a valid RFC 3339 date`);
   }
 }

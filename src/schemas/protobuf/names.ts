@@ -101,7 +101,7 @@ class Names {
     }
     const where = scope === "" ? "" : ` in ${scope}`;
     throw new SchemaError(
-      `${name}${where} is no ${wanted ?? "type"} of this schema or of one that it imports`,
+      `${name}${where} is not a known ${wanted ?? "type"} in this schema or its imports`,
     );
   }
 }

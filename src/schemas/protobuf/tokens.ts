@@ -107,7 +107,7 @@ export class Tokens {
     const text = this.#next.text.slice(0, QUOTED_LENGTH);
     const line = this.#text.slice(0, this.#at).split("\n").length;
     const found = kind === "end" ? "the end" : kind === "string" ? `"${text}"` : text;
-    throw new SchemaError(`Syntax error in line ${line}: found ${found}, wanted ${wanted}`);
+    throw new SchemaError(`Syntax error in line ${line}: found ${found}, expected ${wanted}`);
   }
 
   #read(): Token {
@@ -121,7 +121,7 @@ export class Tokens {
       return { kind, text: kind === "string" ? inDoubleQuotes(text) : text };
     }
     this.#next = { kind: "symbol", text: this.#text[this.#at]! };
-    return this.fail("a string that ends in its line");
+    return this.fail("a string that ends on the same line");
   }
 
   /** Passes over white space and comments. */
@@ -166,7 +166,7 @@ export function unescapeBytes(text: string): Uint8Array {
     else if (octal !== undefined) bytes.push(parseInt(octal, 8) & 0xff);
     else if (point === undefined) bytes.push(ESCAPED[other!] ?? other!.charCodeAt(0));
     else if (parseInt(point, 16) > 0x10ffff) {
-      throw new SchemaError(`Syntax error: ${match[0]} is no character`);
+      throw new SchemaError(`Syntax error: ${match[0]} is not a valid character`);
     } else add(String.fromCodePoint(parseInt(point, 16)));
   }
   add(text.slice(at));

@@ -42,7 +42,7 @@ export function spansOf<Field extends WireField>(
     at = endOf(type, data, start, to);
     const field = fields.get(number);
     if (field === undefined) {
-      output.remark(`field ${number} is not in the schema and is left out`, { isBreach: false });
+      output.remark(`field ${number} is not in the schema and is skipped`, { isBreach: false });
       continue;
     }
     if (field.oneof !== undefined) {
@@ -59,7 +59,7 @@ export function spansOf<Field extends WireField>(
       for (let item = first; item < at;) {
         spans.push({ field, from: item, to: item = endOf(wanted, data, item, at) });
       }
-    } else output.remark(`field ${number} has wire type ${type}; wanted ${wanted}`);
+    } else output.remark(`field ${number} has wire type ${type}; expected ${wanted}`);
   }
   return isOrdered ? spans : spans.sort((a, b) => a.field.number - b.field.number);
 }
@@ -83,7 +83,7 @@ function endOf(type: number, data: Uint8Array, from: number, to: number): number
   } else if (type === GROUP) end = endOf(VARINT, data, groupEnd(data, from, to), to);
   else if (type === FIXED64 || type === FIXED32) end += type === FIXED64 ? 8 : 4;
   else throw new DecodeError(`wire type ${type} is invalid here`);
-  if (end > to) throw new DecodeError(`a value of ${end - from} bytes begins where only ${to - from} remain`);
+  if (end > to) throw new DecodeError(`a value needs ${end - from} bytes, but only ${to - from} remain`);
   return end;
 }
 

@@ -34,7 +34,7 @@ export function newAclProblem(acl: Acl, options: { readonly allowsRanges: boolea
     return invalid(`Invalid permissionType ${nameOf(PermissionType, permissionType)}`);
   }
   if (!principal.includes(":")) {
-    return invalid(`"${principal}" is not a principal; wanted TYPE:NAME, such as User:alice`);
+    return invalid(`invalid principal "${principal}"; expected TYPE:NAME, such as User:alice`);
   }
   return hostProblem(acl.host, options.allowsRanges);
 }

@@ -40,7 +40,7 @@ function derValue(bytes: Uint8Array): DerValue {
   const start = 2 + lengthBytes;
   // Certificates have no lengths of more than four bytes, nor indefinite ones.
   if (lengthBytes > 4 || first === 0x80 || start + length > bytes.length) {
-    throw new DecodeError("read certificate: it is cut off");
+    throw new DecodeError("read certificate: it is truncated");
   }
   return { tag, content: bytes.subarray(start, start + length), whole: bytes.subarray(0, start + length) };
 }

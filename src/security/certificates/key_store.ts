@@ -55,11 +55,11 @@ export function pemContent(text: string): StoreContent {
  */
 export function keyWithChain({ keys, certificates }: StoreContent, password: string | null): KeyWithChain {
   const [text] = keys;
-  if (text === undefined) throw new UsageError("there is no private key in it");
+  if (text === undefined) throw new UsageError("it contains no private key");
   const key = privateKey(text, password);
   const all = certificates.map((one) => new X509Certificate(one));
   const own = all.find((one) => one.checkPrivateKey(key));
-  if (own === undefined) throw new UsageError("no certificate in it belongs to its private key");
+  if (own === undefined) throw new UsageError("none of its certificates matches its private key");
   const chain = [own];
   for (let next = issuerIn(all, own); next !== undefined; next = issuerIn(all, next)) {
     if (chain.includes(next)) break;

@@ -6,7 +6,8 @@ import { messageOf, UsageError } from "../../core/errors.ts";
 type Rule = (subject: string) => string | null;
 
 const SETTING = "ssl.principal.mapping.rules";
-const EXPECTED = "wanted DEFAULT or RULE:PATTERN/REPLACEMENT/ with an L or U behind it, separated by commas";
+const EXPECTED =
+  "expected DEFAULT or RULE:PATTERN/REPLACEMENT/ with an optional L or U after it, separated by commas";
 const rulePattern = /\s*(?:(DEFAULT)|RULE:((?:\\.|[^\\/])*)\/((?:\\.|[^\\/])*)\/([LU]?))\s*(?:,\s*|$)/y;
 
 export class NameRules {
@@ -19,7 +20,7 @@ export class NameRules {
       const at = rulePattern.lastIndex;
       const match = rulePattern.exec(text.trim());
       if (match === null) {
-        throw new UsageError(`${SETTING}: "${text.trim().slice(at)}" is no rule; ${EXPECTED}`);
+        throw new UsageError(`${SETTING}: invalid rule "${text.trim().slice(at)}"; ${EXPECTED}`);
       }
       const [, isDefault, pattern = "", replacement = "", letters] = match;
       rules.push(isDefault === undefined ? ruleOf(pattern, replacement, letters) : (subject) => subject);
@@ -47,7 +48,7 @@ function ruleOf(pattern: string, replacement: string, letters: string | undefine
     whole = new RegExp(`^(?:${plain})$`, flags);
     every = new RegExp(plain, `g${flags}`);
   } catch (error) {
-    throw new UsageError(`${SETTING}: "${pattern}" is no pattern: ${messageOf(error)}`);
+    throw new UsageError(`${SETTING}: invalid pattern "${pattern}": ${messageOf(error)}`);
   }
   return (subject) => {
     if (!whole.test(subject)) return null;

@@ -84,11 +84,11 @@ export function scramLogin(
         if (signature !== null) {
           const theirs = /^v=([^,]+)/.exec(text)?.[1];
           if (theirs !== undefined && isSameKey(fromBase64(theirs), signature)) return null;
-          throw new Error("log in with SCRAM: the server does not know the password either");
+          throw new Error("log in with SCRAM: invalid server signature");
         }
         const first = parseServerFirst(text);
         if (first === null || !first.nonce.startsWith(nonce) || first.iterations > MAX_CLIENT_ITERATIONS) {
-          throw new Error("log in with SCRAM: the server's first message cannot be right");
+          throw new Error("log in with SCRAM: invalid first message from the server");
         }
         const salted = await keys.of(first.salt, first.iterations);
         const withoutProof = `c=biws,r=${first.nonce}`;

@@ -23,24 +23,24 @@ export async function askProvider(
   { url, wanted, maxBytes, request = {}, jaas = null }: ProviderQuestion,
   { http, timers, disk }: Pick<Platform, "http" | "timers" | "disk">,
 ): Promise<string> {
-  if (http === undefined) throw new Error("there is no HTTP here");
+  if (http === undefined) throw new Error("HTTP is not supported on this platform");
   const abort = new AbortController();
-  const timer = timers.after(ANSWER_MS, () => abort.abort(new Error(`no answer within ${ANSWER_MS} ms`)));
+  const timer = timers.after(ANSWER_MS, () => abort.abort(new Error(`no response within ${ANSWER_MS} ms`)));
   try {
     const response = await http.fetch(
       new Request(url, { ...request, signal: abort.signal, redirect: "error" }),
       await credentialsOf(jaas, disk),
     );
-    if (!response.ok) throw new Error(`it answers with status ${response.status}`);
+    if (!response.ok) throw new Error(`it responded with status ${response.status}`);
     let text = "";
     const decoder = new TextDecoder();
     for await (const bytes of response.body ?? []) {
       text += decoder.decode(bytes, { stream: true });
-      if (text.length > maxBytes) throw new Error(`it answers with more than ${maxBytes} bytes`);
+      if (text.length > maxBytes) throw new Error(`its response exceeds ${maxBytes} bytes`);
     }
     return text;
   } catch (error) {
-    throw new Error(`ask ${url} for ${wanted}: ${messageOf(error)}`);
+    throw new Error(`failed to get ${wanted} from ${url}: ${messageOf(error)}`);
   } finally {
     timer.cancel();
   }

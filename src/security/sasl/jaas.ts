@@ -24,14 +24,14 @@ type Token = { readonly text: string; readonly isSign: boolean };
 export function parseJaas(text: string, config: string): JaasEntry {
   const fail = (wanted: string): never => {
     throw new UsageError(
-      `${config}: not a JAAS entry: ${wanted}; wanted MODULE required NAME="VALUE" ...;, such as ` +
-        `org.apache.kafka.common.security.plain.PlainLoginModule required username="..." password="...";`,
+      `${config}: invalid JAAS entry: ${wanted}; expected MODULE required NAME="VALUE" ...;, such as ` +
+        'org.apache.kafka.common.security.plain.PlainLoginModule required username="..." password="...";',
     );
   };
   const tokens = tokensOf(text);
   if (tokens === null) return fail("a quote is not closed");
   const [module, flag, ...rest] = tokens;
-  if (module === undefined || module.isSign) return fail("it names no login module");
+  if (module === undefined || module.isSign) return fail("the login module is missing");
   if (flag === undefined || !FLAGS.includes(flag.text.toLowerCase())) {
     return fail(`the login module is not followed by one of ${FLAGS.join(", ")}`);
   }
@@ -44,8 +44,8 @@ export function parseJaas(text: string, config: string): JaasEntry {
     }
     options.set(name!.text, value.text);
   }
-  if (rest[at] === undefined) return fail("there is no semicolon at its end");
-  if (rest.length > at + 1) return fail("something follows the first semicolon");
+  if (rest[at] === undefined) return fail("the final semicolon is missing");
+  if (rest.length > at + 1) return fail("unexpected text after the first semicolon");
   return { module: module.text.slice(module.text.lastIndexOf(".") + 1), options };
 }
 

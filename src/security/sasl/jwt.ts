@@ -98,10 +98,10 @@ export function unsecuredTokens(
     const { decodeJwt, decodeProtectedHeader } = await import("jose");
     const payload = decodeJwt(token);
     const isUnsigned = decodeProtectedHeader(token).alg === "none" && token.endsWith(".");
-    if (!isUnsigned) throw new Error("it is signed, and this listener has no keys to check that with");
+    if (!isUnsigned) throw new Error("it is signed, but this listener has no keys to verify it");
     const nowMs = clock.wallMs();
     if (!((payload.exp ?? 0) * 1000 + rules.allowedSkewMs > nowMs)) throw new Error("it has expired");
-    if ((payload.iat ?? 0) * 1000 - rules.allowedSkewMs > nowMs) throw new Error("it comes from the future");
+    if ((payload.iat ?? 0) * 1000 - rules.allowedSkewMs > nowMs) throw new Error("it is not valid yet");
     return loginOf(payload, rules.subjectClaim);
   };
 }
@@ -109,7 +109,7 @@ export function unsecuredTokens(
 function loginOf(payload: JWTPayload, subjectClaim: string): SaslLogin {
   const name = payload[subjectClaim];
   if (typeof name !== "string" || name.trim() === "") {
-    throw new Error(`its claim "${subjectClaim}" names nobody`);
+    throw new Error(`its claim "${subjectClaim}" is missing or empty`);
   }
   return { principal: { type: "User", name }, expiresAtMs: Math.floor(payload.exp! * 1000) };
 }
@@ -144,7 +144,7 @@ class Keys {
 
   fetch(): Promise<JSONWebKeySet> {
     if (this.#fetching !== null) return this.#fetching;
-    if (!this.mayFetch) return Promise.reject(new Error("the identity provider's keys could not be had"));
+    if (!this.mayFetch) return Promise.reject(new Error("the identity provider's keys are unavailable"));
     this.#askedMs = this.#source.clock.monotonicMs();
     this.#fetching = this.#source.fetch()
       .then((text) => {
@@ -163,6 +163,6 @@ class Keys {
 
 function parseKeys(text: string): JSONWebKeySet {
   const set = JSON.parse(text);
-  if (!Array.isArray(set?.keys)) throw new Error('there is no "keys" in the answer');
+  if (!Array.isArray(set?.keys)) throw new Error('the response has no "keys"');
   return set;
 }

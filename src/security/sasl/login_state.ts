@@ -89,10 +89,12 @@ const MIN_REAUTHENTICATION_INTERVAL_MS = 1_000;
 
 /** Handles an event. */
 export function stepLogin(state: LoginState, event: LoginEvent, rules: LoginRules): LoginOutcome {
-  if (state.phase === "closed") return close(state, "it was refused before");
+  if (state.phase === "closed") return close(state, "its login already failed");
   switch (event.type) {
     case "versions":
-      if (state.phase !== "greeting") return close(state, "ApiVersions came in the middle of its login");
+      if (state.phase !== "greeting") {
+        return close(state, "unexpected ApiVersions request during authentication");
+      }
       return { state: event.isServed ? { ...state, phase: "handshake" } : state, effect: { type: "serve" } };
     case "handshake":
       return onHandshake(state, event, rules);
@@ -102,7 +104,7 @@ export function stepLogin(state: LoginState, event: LoginEvent, rules: LoginRule
       return onStep(state, event, rules);
     case "request":
       if (state.phase === "open") return serveOpen(state, event.nowMs);
-      return close(state, `${event.api} came before its login was complete`);
+      return close(state, `unexpected ${event.api} request before authentication was complete`);
   }
 }
 
@@ -120,7 +122,9 @@ function onHandshake(
   { mechanism, version, nowMs }: LoginEvent & { type: "handshake" },
   rules: LoginRules,
 ): LoginOutcome {
-  if (state.phase === "exchange") return close(state, "SaslHandshake came in the middle of its login");
+  if (state.phase === "exchange") {
+    return close(state, "unexpected SaslHandshake request during authentication");
+  }
   if (state.phase === "open") {
     // A session without an end needs no re-authentication.
     const isTooSoon = state.againMs !== null && nowMs - state.againMs < MIN_REAUTHENTICATION_INTERVAL_MS;
@@ -143,7 +147,9 @@ function onHandshake(
 
 function onToken(state: LoginState): LoginOutcome {
   if (state.phase === "open") return { state, effect: { type: "decline" } };
-  if (state.phase !== "exchange") return close(state, "SaslAuthenticate came before SaslHandshake");
+  if (state.phase !== "exchange") {
+    return close(state, "unexpected SaslAuthenticate request before SaslHandshake");
+  }
   return state.flaw === null ? { state, effect: { type: "evaluate" } } : refuse(state, state.flaw);
 }
 
@@ -156,7 +162,7 @@ function onStep(
   { step, nowMs, wallMs }: LoginEvent & { type: "step" },
   rules: LoginRules,
 ): LoginOutcome {
-  if (state.phase !== "exchange") return close(state, "nobody waits for this token");
+  if (state.phase !== "exchange") return close(state, "unexpected SASL token");
   if (step.type === "refused") return refuse(state, step.message, step.reason);
   if (step.type === "challenge") {
     return { state, effect: { type: "answer", token: step.token, sessionMs: 0 } };

@@ -33,7 +33,7 @@ export function oauthBearerExchange(check: CheckToken): SaslExchange {
         }
         return { type: "accepted", token: new Uint8Array(0), login };
       } catch (error) {
-        reason = `its token is not valid: ${messageOf(error)}`;
+        reason = `its token is invalid: ${messageOf(error)}`;
         return { type: "challenge", token: encodeUtf8(INVALID_TOKEN) };
       }
     },
@@ -45,10 +45,10 @@ function parseFirst(text: string): { readonly actAs: string; readonly token: str
   const parts = text.split("\x01");
   const header = /^n,(?:a=([^,\0]*))?,$/.exec(parts[0]!);
   if (header === null || parts.length < 4 || parts.at(-1) !== "" || parts.at(-2) !== "") {
-    return "its OAUTHBEARER message cannot be read";
+    return "its OAUTHBEARER message is malformed";
   }
   const pairs = parts.slice(1, -2).map((pair) => PAIR.exec(pair));
-  if (pairs.includes(null)) return "an extension of its OAUTHBEARER message cannot be read";
+  if (pairs.includes(null)) return "an extension of its OAUTHBEARER message is malformed";
   const auth = pairs.find((pair) => pair![1] === "auth")?.[2] ?? "";
   const token = /^bearer +([-_~+/.a-zA-Z0-9]+=*)$/i.exec(auth)?.[1];
   return token === undefined

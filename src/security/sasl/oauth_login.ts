@@ -39,7 +39,7 @@ export function oauthLogin(
   let [renewMs, endMs] = [-Infinity, -Infinity];
   const renew = async (nowMs: number) => {
     const answer = (await retrieve()).trim();
-    if (!/^[-_~+/.a-zA-Z0-9]+=*$/.test(answer)) throw new Error("what came in place of a token is none");
+    if (!/^[-_~+/.a-zA-Z0-9]+=*$/.test(answer)) throw new Error("the token is malformed");
     token = answer;
     endMs = endOf(token);
     renewMs = nowMs + (endMs - nowMs) * RENEWED_AFTER;
@@ -108,7 +108,7 @@ async function fetchToken(
     platform,
   );
   const token = tokenIn(text);
-  if (typeof token !== "string") throw new Error(`${url} answers without an access_token`);
+  if (typeof token !== "string") throw new Error(`the response from ${url} has no access_token`);
   return token;
 }
 

@@ -42,8 +42,8 @@ export class OfferedLogin implements ClientLogin {
     if (next === undefined || (next === "PLAIN" && this.who.isToken === true)) return false;
     if (next === "PLAIN" && !this.#isEncrypted && !isLoopback(address.host)) {
       throw new Error(
-        "the server takes only PLAIN, which shows the password to everybody on the way; TLS hides it, and " +
-          "sasl.mechanism=PLAIN sends it all the same",
+        "the server supports only PLAIN, which sends the password unencrypted; use TLS, or set " +
+          "sasl.mechanism=PLAIN to send it anyway",
       );
     }
     this.#login = passwordLogin(next, this.who, this.#platform)!;

@@ -70,7 +70,7 @@ export function scramExchange(
 
   const decide = (text: string, { account, nonce, said }: Challenge): SaslStep => {
     const final = parseClientFinal(text);
-    if (final === null) return invalid("its last SCRAM message cannot be read");
+    if (final === null) return invalid("its last SCRAM message is malformed");
     // librdkafka up to 2.1 repeats its own nonce in front. The proof covers this server's messages in either case.
     if (!final.nonce.endsWith(nonce)) return invalid("its last SCRAM message belongs to another login");
     const covered = `${said},${final.withoutProof}`;
@@ -93,7 +93,7 @@ export function scramExchange(
       const text = utf8.decode(token);
       if (challenge !== null) return decide(text, challenge);
       const first = parseClientFirst(text);
-      if (first === null) return invalid("its first SCRAM message cannot be read");
+      if (first === null) return invalid("its first SCRAM message is malformed");
       const isToken = first.extensions.get("tokenauth")?.toLowerCase() === "true";
       const account = find(first.user, { isToken });
       return account instanceof Promise ? account.then((found) => ask(first, found)) : ask(first, account);

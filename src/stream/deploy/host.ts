@@ -128,7 +128,7 @@ export class ProgramHost {
 
   #log(program: string, { state, reason }: InstanceStatus): void {
     const { logger } = this.#writing.options;
-    if (state === "starting") logger.info("starts a stream program", { program });
+    if (state === "starting") logger.info("starting a stream program", { program });
     if (state === "failing") logger.warn("a stream program has failed", { program, reason });
   }
 

@@ -55,13 +55,13 @@ export class Keeper {
   }
 
   #onEnded({ code, error, attempt }: ChildEnd): "now" | "later" {
-    const exit = code === 0 ? null : `it ended with exit code ${code}`;
+    const exit = code === 0 ? null : `it exited with code ${code}`;
     const reason = code === null ? messageOf(error) : this.#failure ?? exit;
     this.#failure = null;
     this.#tasks = [];
     // A clean exit is a request to restart, unless it repeats.
     if (reason === null && attempt === 1) return "now";
-    this.#lastError = reason ?? "it has ended";
+    this.#lastError = reason ?? "it exited";
     this.#tell("failing", this.#lastError);
     this.#parts.onLine(`${this.program.name}: ${this.#lastError}`);
     return "later";

@@ -13,7 +13,7 @@ export class PrintedLines {
     const second = Math.floor(nowMs / 1_000);
     const kept: string[] = [];
     if (second !== this.#second) {
-      if (this.#leftOut > 0) kept.push(`${this.#leftOut} lines were left out`);
+      if (this.#leftOut > 0) kept.push(`${this.#leftOut} lines were dropped`);
       this.#second = second;
       this.#taken = this.#leftOut = 0;
     }

@@ -36,7 +36,7 @@ export class Branches<K, V> {
 
   #add(predicate: Predicate): KStream<K, V> {
     if (this.#predicates.includes(null)) {
-      throw new UsageError("a branch after the default one gets no record");
+      throw new UsageError("a branch after the default branch would get no records");
     }
     this.#predicates.push(predicate);
     const node = this.#made.program.add([this.#node], {

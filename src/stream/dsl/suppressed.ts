@@ -17,7 +17,7 @@ export function untilWindowCloses(
 ): (closesAfterMs: number | undefined) => Suppressed {
   return (closesAfterMs) => {
     if (closesAfterMs === undefined) {
-      throw new UsageError("suppress: only tables of windows have windows that close");
+      throw new UsageError("suppress: waiting for windows to close requires a windowed table");
     }
     return { until: "windowCloses", ms: closesAfterMs, ...limits(options), emitsEarly: false };
   };

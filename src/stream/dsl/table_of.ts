@@ -126,7 +126,7 @@ export function joinTable(
   // The rows of other keys may be in other partitions, where nothing would find them.
   if (isGlobal && "keySerde" in table) {
     throw new UsageError(
-      "join: a stream finds the rows of a table by its own keys; wanted a globalTable, or selectKey before the join",
+      "join: a stream can join a table only on its own key; use a globalTable, or selectKey before the join",
     );
   }
   const placed = "keySerde" in table

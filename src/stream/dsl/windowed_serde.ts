@@ -31,7 +31,7 @@ function keyWithTimes(
     },
     deserialize(bytes, topic) {
       const at = bytes.length - 8 * count;
-      if (at < 0) throw new UsageError(`${bytes.length} bytes are no key with a window`);
+      if (at < 0) throw new UsageError(`invalid window key of ${bytes.length} bytes`);
       const view = new DataView(bytes.buffer, bytes.byteOffset + at);
       const times = Array.from({ length: count }, (_, index) => Number(view.getBigInt64(8 * index)));
       return { key: keySerde.deserialize(bytes.subarray(0, at), topic), ...windowOf(times) };

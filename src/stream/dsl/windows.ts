@@ -57,14 +57,14 @@ export function msOf(duration: Duration, what: string, least = 0): number {
   const ms = typeof duration === "number" ? duration : parseDuration(String(duration));
   if (ms !== null && Number.isSafeInteger(ms) && ms >= least) return ms;
   throw new UsageError(
-    `${what}: "${duration}" is no duration from ${least} ms on; wanted one such as 500ms or 5m`,
+    `${what}: invalid duration "${duration}"; expected at least ${least} ms, such as 500ms or 5m`,
   );
 }
 
 function windowOf(options: WindowOptions): Window {
   const { grace = 0, emit = "onUpdate" } = checked("window", options, ["grace", "emit"]);
   if (emit !== "onUpdate" && emit !== "onClose") {
-    throw new UsageError(`emit: "${emit}" is not known; wanted onUpdate or onClose`);
+    throw new UsageError(`emit: unknown value "${emit}"; expected onUpdate or onClose`);
   }
   return { graceMs: msOf(grace, "grace"), onClose: emit === "onClose" };
 }
@@ -88,7 +88,7 @@ export function hopping(size: Duration, advance: Duration, options: WindowOption
 export function unlimited(options: { readonly start?: number } = {}): TimeWindows {
   const { start = 0 } = checked("unlimited", options, ["start"]);
   if (!Number.isSafeInteger(start) || start < 0) {
-    throw new UsageError(`unlimited: ${start} is no time; wanted milliseconds since 1970`);
+    throw new UsageError(`unlimited: invalid time ${start}; expected milliseconds since 1970`);
   }
   const sizeMs = Number.MAX_SAFE_INTEGER - start;
   return { kind: "time", sizeMs, advanceMs: sizeMs, startMs: start, ...windowOf({}) };

@@ -52,7 +52,7 @@ async function endAll(
     const isOurs = transactionalId.startsWith(`${applicationId}-`) && transactionalId.length === length;
     if (!isCurrent()) return;
     if (!isOurs || living.has(transactionalId)) continue;
-    cluster.options.logger.debug("aborts the transaction of an instance that has died", { transactionalId });
+    cluster.options.logger.debug("aborting the transaction of a dead instance", { transactionalId });
     await abortTransaction(cluster, { transactionalId, timeoutMs: TIMEOUT_MS });
   }
 }

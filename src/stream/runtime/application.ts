@@ -118,7 +118,7 @@ export class Application {
     } catch (error) {
       if (!isDenied(error)) throw error;
       keyForm.isSorted = false;
-      logger.warn("the application cannot remember its stores, so changes of the program are not checked", {
+      logger.warn("the application cannot save its list of stores, so program changes are not checked", {
         reason: (error as Error).message,
       });
     }
@@ -201,8 +201,8 @@ export class Application {
   }
 
   get #waysOut(): string {
-    return "--accept-state-changes goes on as described, and results may then be wrong. " +
-      `"sluice stream reset ${this.#topology.applicationId}" deletes all state, and all results are written again.`;
+    return '--accept-state-changes continues anyway, and results may then be wrong. "sluice stream ' +
+      `reset ${this.#topology.applicationId}" deletes all state, and all results are written again.`;
   }
 
   #compare(former: Remembered, stores: readonly KnownStore[]): void {

@@ -35,7 +35,7 @@ const refusals: readonly number[] = [
 /** Adds to a broker's refusal the `records` whose results were not committed; returns other errors as they are. */
 export function withRecords(error: unknown, records: readonly string[]): unknown {
   if (!(error instanceof BrokerError && refusals.includes(error.code)) || records.length === 0) return error;
-  return new StuckError(`a result of ${records.join(" or ")} was refused: ${error.message}`);
+  return new StuckError(`a result of ${records.join(" or ")} was rejected: ${error.message}`);
 }
 
 /** The most characters of a message or a stack in a header. */

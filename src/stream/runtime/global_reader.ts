@@ -43,7 +43,7 @@ export class GlobalReader {
         throw new BrokerError(
           `read ${keyOf(place)}`,
           ErrorCode.OFFSET_OUT_OF_RANGE,
-          `offset ${from} is not there any more`,
+          `offset ${from} no longer exists`,
         );
       },
     });
@@ -87,7 +87,7 @@ export class GlobalReader {
     const { timers, logger } = this.#cluster.options;
     this.#timer = timers.after(this.#options.metadataMaxAgeMs, () => {
       this.#lookForNew().catch((error) => {
-        if (!this.#isClosed) logger.warn("could not look for new partitions", { reason: messageOf(error) });
+        if (!this.#isClosed) logger.warn("failed to check for new partitions", { reason: messageOf(error) });
       }).finally(() => this.#setTimer());
     });
   }

@@ -85,7 +85,7 @@ export class StreamInstance {
           if (!mayPass(error) || this.#session === null) throw this.#explained(error);
           this.#countStall(error);
           this.#options.onState?.("recovering");
-          logger.warn("goes on from the last commit after an error", { reason: messageOf(error) });
+          logger.warn("resuming from the last commit after an error", { reason: messageOf(error) });
           // Each session causes a rebalance, so the back-off only begins anew after a session that has lasted.
           if (clock.monotonicMs() - startMs > BACKOFF.maxMs) attempt = 1;
         }
@@ -122,11 +122,9 @@ export class StreamInstance {
     this.#stalls = { id: stall.id, count: stall.id === this.#stalls.id ? this.#stalls.count + 1 : 1 };
     if (this.#stalls.count < MAX_STALLS) return;
     throw new StuckError(
-      `${stall.records}: the program took ${
-        Math.round(stall.ms)
-      } ms, and its results could not be committed in ` +
-        `${MAX_STALLS} tries (${error.message}); code that blocks needs a longer --session-timeout, and code that ` +
-        "waits a longer transaction.timeout.ms; both delay the takeover after a crash",
+      `${stall.records}: the program took ${Math.round(stall.ms)} ms, and its results could not be ` +
+        `committed in ${MAX_STALLS} attempts (${error.message}); raise --session-timeout for blocking ` +
+        "code, or transaction.timeout.ms for asynchronous code; both delay failover after a crash",
     );
   }
 

@@ -55,8 +55,8 @@ export async function prepareTopics(
     if (found === undefined) missing.push({ name, partitions, replicationFactor: -1, configs });
     else if (found !== partitions) {
       throw new UsageError(
-        `topic "${name}" has ${found} partitions, and the program needs ${partitions}; ` +
-          `"sluice stream reset ${topology.applicationId}" deletes all state, and all results are written again`,
+        `topic "${name}" has ${found} partitions, but the program needs ${partitions}; "sluice stream ` +
+          `reset ${topology.applicationId}" deletes all state, and all results are written again`,
       );
     }
   };

@@ -137,7 +137,7 @@ export class LocalState {
 
   async #problemOf(checkpoint: Checkpoint | null, identity: string): Promise<string | null> {
     if (checkpoint === null) return null;
-    if (checkpoint.identity !== identity) return "those on disk belong to other stores or changelogs";
+    if (checkpoint.identity !== identity) return "the local files belong to other stores or changelogs";
     const { cluster, limits } = this.#parts;
     const places = checkpoint.positions.map(([topic]) => ({ topic, partition: this.#partition }));
     const starts = await findOffsets(cluster, places, { timestamp: EARLIEST });
@@ -145,11 +145,11 @@ export class LocalState {
     const ageMs = cluster.options.clock.wallMs() - checkpoint.writtenMs;
     for (const [index, [topic, offset]] of checkpoint.positions.entries()) {
       if (offset < starts[index]! || offset > ends[index]!) {
-        return `${topic} has no offset ${offset} any more`;
+        return `${topic} no longer has offset ${offset}`;
       }
       // The marker of the last transaction follows the position.
       if (ends[index]! > offset + 1 && ageMs > limits.tombstonesKeptMs(topic)) {
-        return `those on disk are older than delete.retention.ms of ${topic}, so they may have deleted rows`;
+        return `the local files are older than delete.retention.ms of ${topic}, so they may contain deleted rows`;
       }
     }
     return null;

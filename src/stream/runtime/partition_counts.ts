@@ -51,7 +51,7 @@ export function checkJoined(topology: Topology, counts: PartitionCounts): void {
     if (new Set(known.map((topic) => counts.get(topic))).size <= 1) continue;
     const each = known.map((topic) => `"${topic}" has ${counts.get(topic)}`).join(", ");
     throw new UsageError(
-      `topics that are joined need the same number of partitions: ${each}; repartition() makes another topic of one`,
+      `joined topics need the same number of partitions: ${each}; use repartition() on one of them`,
     );
   }
 }

@@ -71,10 +71,11 @@ export class Partitioners {
       ", ",
     );
     this.#cluster.options.logger.warn(
-      "joined topics are partitioned differently, so equal keys do not meet",
+      "joined topics are partitioned differently, so equal keys are not joined",
       {
         reason:
-          `${each}; give the producers one partitioner, or repartition() each side, which copies its records`,
+          `${each}; use the same partitioner in all producers, or repartition() each side, which copies ` +
+          "its records",
       },
     );
     return true;

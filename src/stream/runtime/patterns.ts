@@ -27,7 +27,7 @@ export async function withMatchingTopics(cluster: Cluster, options: StreamOption
   const twice = sources.find((topic, index) => sources.indexOf(topic) !== index);
   if (twice !== undefined) {
     throw new UsageError(
-      `topic "${twice}" matches a pattern and is read by another stream, too; expected one of them`,
+      `topic "${twice}" matches a pattern and is also read by another stream; only one stream may read it`,
     );
   }
   return { ...topology, subtopologies };

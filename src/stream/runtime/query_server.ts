@@ -173,7 +173,7 @@ function find(stores: readonly (readonly [number, Store])[], query: StoreQuery) 
   }).sort((one, other) => one.row.order < other.row.order ? -1 : 1).slice(0, limit);
   if (JSON.stringify(all).length > MAX_RESPONSE_LENGTH) {
     throw new UsageError(
-      `its rows are longer than ${MAX_RESPONSE_LENGTH} characters; ask for fewer with a limit`,
+      `the result exceeds ${MAX_RESPONSE_LENGTH} characters; request fewer rows with a limit`,
     );
   }
   return stores.map(([partition]) => ({

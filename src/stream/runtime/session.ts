@@ -121,7 +121,7 @@ export class Session {
     this.#standbys = options.standbyReplicas === 0 ? null : new Standbys({
       ...state,
       committed,
-      onReady: () => parts.consumer.rejoin("copies of stores are up to date"),
+      onReady: () => parts.consumer.rejoin("standby stores are up to date"),
     });
     this.#tasks = new Tasks({
       clusters,
@@ -180,12 +180,12 @@ export class Session {
         maxBufferedBytes: MAX_FETCHED_BYTES,
         ...options.fetcher,
         onReset: ({ topic, partition }, offset, newOffset) =>
-          clusters.reads.options.logger.warn("the next offset of a source is gone", {
+          clusters.reads.options.logger.warn("the next offset of a source no longer exists", {
             topic,
             partition,
             offset,
             newOffset,
-            reason: `${topic}-${partition} has no offset ${offset}; reading goes on at offset ${newOffset}`,
+            reason: `${topic}-${partition} has no offset ${offset}; continuing at offset ${newOffset}`,
           }),
       },
       listener: {
@@ -280,7 +280,7 @@ export class Session {
   /** Skips a record, but does not write it to the dead-letter topic: each instance reads it at each start. */
   #onGlobalFailure(failure: RecordFailure): void {
     if (this.#options.deadLetterTopic === null) throw failure;
-    this.#clusters.reads.options.logger.warn("a global table leaves out a record", {
+    this.#clusters.reads.options.logger.warn("a global table skipped a record", {
       reason: failure.message,
     });
   }
@@ -352,7 +352,7 @@ export class Session {
     } catch (error) {
       if (this.#closing === null) throw error;
       const { logger } = this.#clusters.writes.options;
-      logger.warn("the last results are made again by the next instance", { reason: messageOf(error) });
+      logger.warn("the next instance will recompute the uncommitted results", { reason: messageOf(error) });
       return false;
     }
   }
@@ -378,7 +378,7 @@ export class Session {
     const { timers, logger } = this.#clusters.reads.options;
     this.#stuckTimer = timers.after(STUCK_INTERVAL_MS, () => {
       for (const task of this.#tasks.stuck()) {
-        logger.warn("the program waits for an asynchronous step that does not end", { task });
+        logger.warn("the program is waiting for an asynchronous step that does not finish", { task });
       }
       this.#watchSteps();
     });
@@ -390,7 +390,9 @@ export class Session {
     const { timers, logger } = this.#clusters.writes.options;
     this.#timeTimer = timers.after(TIME_INTERVAL_MS, () => {
       this.#time.look(this.#tasks.ready()).catch((error) => {
-        if (!this.#isOver) logger.warn("stream time waits for the cluster", { reason: messageOf(error) });
+        if (!this.#isOver) {
+          logger.warn("stream time is waiting for the cluster", { reason: messageOf(error) });
+        }
       }).finally(() => this.#followTime());
     });
   }

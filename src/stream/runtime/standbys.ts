@@ -284,12 +284,12 @@ export class Standbys {
   #giveWay(): boolean {
     const last = [...this.#copies.values()].at(-1);
     if (this.#isRestoring || last === undefined) return false;
-    this.#refuse(last, "tasks need its memory");
+    this.#refuse(last, "active tasks need its memory");
     return true;
   }
 
   #refuse(copy: Following, reason: string): void {
-    this.#cluster.options.logger.warn("keeps no standby copy", { task: copy.name, reason });
+    this.#cluster.options.logger.warn("dropped a standby copy", { task: copy.name, reason });
     this.#refused.add(copy.name);
     this.#drop(copy);
   }

@@ -49,7 +49,7 @@ export class StateDirectory {
       const lock = lockOf(parts.disk, path);
       if (lock !== null) return new StateDirectory(path, lock, parts);
     }
-    throw new UsageError(`${MAX_INSTANCES} instances of "${applicationId}" use ${root} already`);
+    throw new UsageError(`${MAX_INSTANCES} instances of "${applicationId}" already use ${root}`);
   }
 
   /** Removes the stores that an application has below a root, except those of running instances. */
@@ -139,14 +139,14 @@ export class StateDirectory {
       reason = error.message;
     }
     if (database !== null) await this.#close(database);
-    if (reason !== "") logger.warn(`the stores of task ${name} are built again from the cluster`, { reason });
+    if (reason !== "") logger.warn(`restoring the stores of task ${name} from the cluster`, { reason });
     disk.remove(path);
     return await openDatabase(path);
   }
 
   async #close(database: Database): Promise<void> {
     await database.close().catch((error) =>
-      this.#parts.logger.warn("stores on disk were not kept", { reason: messageOf(error) })
+      this.#parts.logger.warn("failed to save the local stores", { reason: messageOf(error) })
     );
   }
 }

@@ -70,8 +70,11 @@ export class TableFill {
   async #warnOfLoss({ name, input: { topic, partition } }: FilledTable, start: number): Promise<void> {
     const policy = (await topicConfigValues(this.#cluster, [topic], "cleanup.policy")).get(topic);
     if (policy === "compact") return;
-    this.#cluster.options.logger.warn(`store "${name}" is filled from its topic, and may lack rows`, {
-      reason: `${topic}-${partition} is not only compacted, and has no records before offset ${start}`,
-    });
+    this.#cluster.options.logger.warn(
+      `store "${name}" is restored from its source topic, and may be missing rows`,
+      {
+        reason: `${topic}-${partition} has time or size retention, and has no records before offset ${start}`,
+      },
+    );
   }
 }

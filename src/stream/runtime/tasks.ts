@@ -105,7 +105,7 @@ export class Tasks {
     for (const { name, inputs } of gone) {
       const isWhole = inputs.every(({ topic, partition }) => revoked.get(topic)?.includes(partition));
       // Nothing would process the records of its other topics.
-      if (!isWhole) throw changedTask(name, "one of its topics is gone");
+      if (!isWhole) throw changedTask(name, "one of its topics was deleted");
     }
     for (const running of gone) {
       const isKept = isCommitted && running.subtopology.stores.length > 0 && !this.isRestoring(running);
@@ -258,7 +258,7 @@ export class Tasks {
     const letter = deadLetter(failure, partition, (record) => limits.fits(topic, record));
     if (letter.value === null && failure.record.value !== null) {
       clusters.writes.options.logger.warn(
-        `a record is too large for "${topic}", and is there without its value`,
+        `a record is too large for "${topic}", and was written without its value`,
         {
           reason: new RecordFailure(failure, partition).message,
         },

@@ -28,7 +28,7 @@ export function firstOf<A>(initial: A | undefined): (() => A) | null {
 /** Refuses a value, which `reduce` takes, where `aggregate` wants a function. */
 export function checkedInitializer<A>(initializer: () => A): () => A {
   if (typeof initializer === "function") return initializer;
-  throw new UsageError("aggregate: wanted a function that makes the first value, such as () => 0");
+  throw new UsageError("aggregate: expected a function that returns the initial value, such as () => 0");
 }
 
 /** The result of an aggregator, subtractor or merger. Undefined most likely comes from a missing `return`. */

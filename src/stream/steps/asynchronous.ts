@@ -35,7 +35,7 @@ const DEFAULT_CONCURRENCY = 16;
 
 function concurrencyOf({ concurrency = DEFAULT_CONCURRENCY }: AsyncOptions): number {
   if (Number.isSafeInteger(concurrency) && concurrency > 0) return concurrency;
-  throw new UsageError(`concurrency: ${concurrency} is no number of records; wanted 1 or more`);
+  throw new UsageError(`concurrency: invalid value ${concurrency}; expected 1 or more`);
 }
 
 export const mappingLater = (
@@ -70,7 +70,7 @@ const mappingInOrder = (
       const timer = task.limitStep(timeoutMs, (limitMs) => {
         const limit = limitMs === timeoutMs ? "its timeout" : "3/4 of transaction.timeout.ms";
         settle({
-          error: new StepTimeout(`an asynchronous step has not ended within ${limitMs} ms, ${limit}`),
+          error: new StepTimeout(`an asynchronous step did not finish within ${limitMs} ms, ${limit}`),
         });
       });
       if (timer !== undefined) task.work.timers.add(timer);

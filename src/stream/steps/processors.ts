@@ -104,7 +104,7 @@ class TaskContext {
 
   readonly forward: Context["forward"] = (record) => {
     if (typeof record !== "object" || record === null || Array.isArray(record)) {
-      throw new UsageError("forward: its argument is no record; expected { key, value }");
+      throw new UsageError("forward: its argument is not a record; expected { key, value }");
     }
     const { key, value, timestamp, headers } = record;
     this.#next(
@@ -117,7 +117,7 @@ class TaskContext {
 
   readonly schedule: Context["schedule"] = (every, clock, act) => {
     if (clock !== "stream" && clock !== "wall") {
-      throw new UsageError('schedule: wanted "stream" or "wall" before the function, for the clock');
+      throw new UsageError('schedule: expected the clock, "stream" or "wall", before the function');
     }
     return this.#task.schedule(msOf(every, "schedule", 1), clock, (nowMs) => {
       this.current = { key: null, timestamp: nowMs, headers: [] };
@@ -138,7 +138,7 @@ export const stepOfProcessor = (
   const process = processor(context as unknown as Context);
   if (typeof process !== "function") {
     throw new UsageError(
-      "process: its function is called once for each task; wanted it to return the function for the records",
+      "process: its function is called once per task, and must return the function that handles records",
     );
   }
   return (key, value, timestamp, headers) => {
@@ -148,7 +148,7 @@ export const stepOfProcessor = (
     if (typeof result !== "object" || result === null) return;
     refusePromise(result, "the result of a processor");
     if (Symbol.asyncIterator in result) {
-      throw new UsageError("a processor cannot wait; mapAsync and mapValuesAsync can");
+      throw new UsageError("a processor cannot be asynchronous; use mapAsync or mapValuesAsync");
     }
     if (typeOf(result) !== "Generator") return;
     for (const made of result as Iterable<Parameters<Context["forward"]>[0]>) context.forward(made);
@@ -162,7 +162,7 @@ export const transforming = (
 ): Derivation["open"] =>
 (task) => {
   const refuse = () => {
-    throw new UsageError("transformValues returns its value; only processors of streams forward records");
+    throw new UsageError("transformValues must return its value; only stream processors can forward records");
   };
   const context = new TaskContext(task, refuse, stores);
   const transform = transformer(context as never);

@@ -52,7 +52,7 @@ export const suppressing = ({ store }: SuppressState, options: Suppressed): Make
     releaseDue();
     if (!isFull()) return;
     if (!options.emitsEarly) {
-      throw new StateMemoryError(`"${store.name}" holds ${held.size} changes back, more than it may`);
+      throw new StateMemoryError(`"${store.name}" buffers ${held.size} changes, more than its limit`);
     }
     while (isFull()) {
       const [oldest] = held.between(0, Infinity);

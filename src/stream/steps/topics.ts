@@ -13,7 +13,7 @@ import { whenReady } from "./when_ready.ts";
 
 /** Refuses a wrong name here, where the record is still known; the cluster would refuse it later. */
 export function checkedTopic(name: string): string {
-  const problem = typeof name === "string" ? topicNameProblem(name) : `${name} is no name of a topic`;
+  const problem = typeof name === "string" ? topicNameProblem(name) : `invalid topic name ${name}`;
   if (problem !== null) throw new UsageError(problem);
   return name;
 }

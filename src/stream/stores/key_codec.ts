@@ -76,7 +76,9 @@ export class KeyCodec<K> {
 
   #check(bytes: Uint8Array): void {
     if (!this.isText) this.#serde.deserialize(bytes, this.#store);
-    else if (textOf(bytes) === null) throw new UsageError(`a key of ${bytes.length} bytes is no text`);
+    else if (textOf(bytes) === null) {
+      throw new UsageError(`a key of ${bytes.length} bytes is not a valid string`);
+    }
   }
 
   keyOf(id: string): K {

@@ -24,7 +24,7 @@ export async function decodeChunk(
   const work = { loop, what: "tier: decompress", maxOutputBytes: contentBytes };
   const content = isCompressed ? await decompressInSlices("zstd", opened, work).catch(damaged) : opened;
   if (content.length === contentBytes) return content;
-  throw new DecodeError(`a chunk has ${content.length} bytes, wanted ${contentBytes}`);
+  throw new DecodeError(`a chunk has ${content.length} bytes, expected ${contentBytes}`);
 }
 
 function damaged(error: unknown): never {
@@ -100,7 +100,7 @@ export class ChunkedContent implements ObjectContent {
     const bytes = cipher === null ? packed : await seal(cipher, nonce, packed, loop);
     const size = this.index.positions[chunk + 1]! - this.index.positions[chunk]!;
     if (bytes.length !== size) {
-      throw new StoreError(`a chunk takes ${bytes.length} bytes, and took ${size} before`);
+      throw new StoreError(`a chunk has ${bytes.length} bytes, but had ${size} before`);
     }
     this.#last = { chunk, bytes };
     return bytes;

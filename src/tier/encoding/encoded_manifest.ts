@@ -85,7 +85,9 @@ function movedIndexes(fields: ManifestFields, more: number) {
     const range = new ManifestFields(value, name);
     const stored = { position: range.number("position"), byteLength: range.number("size") };
     const byteLength = stored.byteLength === 0 ? 0 : stored.byteLength + more;
-    if (byteLength < 0) throw new DecodeError(`read manifest: ${name} takes ${stored.byteLength} bytes`);
+    if (byteLength < 0) {
+      throw new DecodeError(`read manifest: ${name} has an invalid size of ${stored.byteLength} bytes`);
+    }
     ranges[name] = { position, size: byteLength };
     indexes.push({ plain: { position, byteLength }, stored });
     position += byteLength;

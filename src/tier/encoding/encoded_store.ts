@@ -143,7 +143,7 @@ export class EncodedStore extends StoreLayer {
   ): Promise<Uint8Array> {
     const { chunkBytes, totalBytes } = encoding.chunks;
     const end = position + target.length;
-    if (end > totalBytes) throw new StoreError(`read ${key}: it ends at ${totalBytes}, wanted ${end}`);
+    if (end > totalBytes) throw new StoreError(`read ${key}: it ends at ${totalBytes}, expected ${end}`);
     for (let done = 0; done < target.length;) {
       const chunk = Math.floor((position + done) / chunkBytes);
       const content = await this.#chunk(key, encoding, chunk);

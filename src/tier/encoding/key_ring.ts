@@ -61,7 +61,7 @@ export class KeyRing {
     if (pair !== undefined) return pair;
     const known = [...this.#pairs.keys()].map((one) => `"${one}"`).join(", ") || "none";
     throw new DecodeError(
-      `it is encrypted with the key pair "${id}", and rsm.config.encryption.key.pairs has ${known}`,
+      `it is encrypted with the key pair "${id}", but rsm.config.encryption.key.pairs has ${known}`,
     );
   }
 }
@@ -71,7 +71,7 @@ function keyPairOf(id: string, { publicKey, privateKey }: KeyPairTexts): KeyPair
     return { publicKey: createPublicKey(publicKey), privateKey: createPrivateKey(privateKey) };
   } catch (error) {
     throw new UsageError(
-      `rsm.config.encryption.key.pairs: "${id}", wanted RSA keys as PEM: ${messageOf(error)}`,
+      `rsm.config.encryption.key.pairs: "${id}", expected RSA keys as PEM: ${messageOf(error)}`,
     );
   }
 }

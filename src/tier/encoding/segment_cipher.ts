@@ -50,7 +50,7 @@ export async function unseal(cipher: SegmentCipher, sealed: Uint8Array, loop: Lo
 
 function* unsealing({ dataKey, aad }: SegmentCipher, sealed: Uint8Array): Steps<Uint8Array> {
   if (sealed.length < SEAL_BYTES) {
-    throw new DecodeError(`${sealed.length} bytes are too few for encrypted ones`);
+    throw new DecodeError(`${sealed.length} bytes are too short for encrypted data`);
   }
   const end = sealed.length - TAG_BYTES;
   const cipher = createDecipheriv(ALGORITHM, dataKey, sealed.subarray(0, NONCE_BYTES))

@@ -54,7 +54,7 @@ export async function readHistory(store: ObjectStore, clusterId: string): Promis
     return claim === null ? History.ANY : new History(claim.terms);
   } catch (error) {
     if (!(error instanceof DecodeError)) throw error;
-    throw new StoreError(`${error.message}; a running cluster stores it again, otherwise remove it`);
+    throw new StoreError(`${error.message}; a running cluster rewrites it, otherwise delete it`);
   }
 }
 

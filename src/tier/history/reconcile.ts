@@ -27,7 +27,9 @@ export async function discardDiverging(parts: Reconciliation): Promise<void> {
   });
   if (diverging.length === 0) return;
   if (log.damage !== null || !parts.isLeader()) {
-    const why = log.damage === null ? "this broker may be deposed" : `the log is damaged: ${log.damage}`;
+    const why = log.damage === null
+      ? "this broker may no longer be the leader"
+      : `the log is damaged: ${log.damage}`;
     throw new StoreError(`${log.name} differs from its stored segments, and ${why}`);
   }
   await stored.discard(
@@ -71,8 +73,11 @@ export async function continueBehindStore(parts: Reconciliation): Promise<void> 
   if (!parts.isLeader() || log.isBusy) throw new StoreError(`${log.name} may have another leader`);
   await log.truncateFullyAndStartAt(endOffset);
   log.beginEpoch(latestEpoch);
-  logger.warn("a log is empty, and goes on behind its records in remote storage; newer records are lost", {
-    partition: log.name,
-    offset: endOffset,
-  });
+  logger.warn(
+    "the local log is empty and continues after its records in remote storage; newer records are lost",
+    {
+      partition: log.name,
+      offset: endOffset,
+    },
+  );
 }

@@ -70,11 +70,12 @@ export class WriterStore extends StoreLayer implements StoreRights {
     if (this.#own !== null && !this.#isReleased) return;
     throw new NotWriterError(
       this.#isReleased
-        ? "this node stops"
+        ? "this node is stopping"
         : this.#hasRival
-        ? "another cluster with this cluster's id writes there, and one of them was restored or rebuilt from the " +
-          "other: this one only reads"
-        : "another cluster with this cluster's id wrote there last: this one only reads until that has stopped",
+        ? "another cluster with the same id writes there (one was restored or rebuilt from the other), " +
+          "so this cluster only reads"
+        : "another cluster with the same id wrote there last, so this cluster only reads until the " +
+          "other one has stopped",
     );
   }
 
@@ -128,7 +129,7 @@ export class WriterStore extends StoreLayer implements StoreRights {
     if (this.#isReleased) return;
     const beganMs = this.#nowMs;
     const claim = await this.#read();
-    if (!this.#parts.isInTouch()) throw new StoreError("this node is not in touch with its cluster");
+    if (!this.#parts.isInTouch()) throw new StoreError("this node has lost contact with its cluster");
     const { history } = this;
     this.#slowestRenewalMs = Math.max(this.#slowestRenewalMs, claim?.renewalMs ?? 0, this.#parts.renewalMs());
     const isRenewed = claim !== null && claim.renewal !== this.#seen?.renewal;
@@ -209,8 +210,8 @@ export class WriterStore extends StoreLayer implements StoreRights {
 
   #takeOver({ current: term }: History): Decision {
     this.#parts.logger.warn(
-      "this cluster takes remote storage over from another cluster with its id, because one of them was restored or " +
-        "rebuilt from the other; older objects stay for remote.storage.takeover.hold.ms",
+      "taking over remote storage from another cluster with the same id (one was restored or rebuilt from " +
+        "the other); older objects are kept for remote.storage.takeover.hold.ms",
     );
     return { state: "firm", takeover: { wallMs: Math.floor(this.#parts.platform.clock.wallMs()), term } };
   }

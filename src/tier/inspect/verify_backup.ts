@@ -13,7 +13,7 @@ export async function verifyBackup(
 ): Promise<void> {
   for (const { key } of await store.list(BACKUP)) {
     if (!isWholeBackup(key)) {
-      report.note(key, "is being stored, or was when its broker ended");
+      report.note(key, "is an upload that is in progress or was interrupted");
       continue;
     }
     try {
@@ -32,7 +32,7 @@ async function verifyObject(key: string, bytes: Uint8Array, report: VerifyReport
   if (kind === "metadata") await verifyMetadataSnapshot({ disk: { open: () => fileOf(bytes) }, report }, key);
   else if (kind === "positions" || kind === "schemas") report.attempt(key, () => checkBatches(bytes));
   else if (kind === "ends") report.attempt(key, () => decodeCheckpoint(bytes, 3));
-  else report.note(key, "is no object of remote storage");
+  else report.note(key, "is an unknown object");
 }
 
 function checkBatches(bytes: Uint8Array): void {

@@ -67,22 +67,22 @@ async function verifyPartition(partition: StoredPartition, options: VerifyStoreO
 
 /** Objects that make no segment, as a broker leaves them that ends while it copies. */
 function noteOrphans({ objects }: StoredPartition, report: VerifyReport): void {
-  for (const key of objects.others) report.note(key, "is no object of remote storage");
+  for (const key of objects.others) report.note(key, "is an unknown object");
   for (const key of objects.foreign) {
-    report.note(key, "was stored by a cluster that no longer writes here, and does not count");
+    report.note(key, "was written by a replaced cluster, and is ignored");
   }
   for (const parts of objects.segments.values()) {
     for (const { key } of parts[MANIFEST] === undefined ? Object.values(parts) : []) {
       report.note(
         key,
-        "has no manifest: it is being copied, or the leader repairs or removes it within hours",
+        "has no manifest: it is being uploaded, or the leader will repair or delete it within hours",
       );
     }
   }
   const start = Math.max(...objects.starts.map((key) => offsetOfStart(key)!));
   for (const key of objects.starts) {
     if (offsetOfStart(key)! < start) {
-      report.note(key, "says where the partition began earlier; the leader removes it");
+      report.note(key, "is an outdated log start marker; the leader will delete it");
     }
   }
 }

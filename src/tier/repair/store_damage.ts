@@ -92,7 +92,7 @@ export class StoreDamage {
       const damaged = { key, objects, known: stored.get(key) };
       stored.add(await repairSegment({ ...this.#parts, log: state.log }, damaged));
       logger.warn(
-        "built the indexes and the manifest of a stored segment again: one of them was missing or damaged",
+        "rebuilt the indexes and the manifest of a remote segment: one of them was missing or damaged",
         {
           key,
         },
@@ -101,7 +101,7 @@ export class StoreDamage {
       if (!(error instanceof DamagedObjectError)) throw error;
       this.#unusable.add(key);
       this.onFault(key, error);
-      logger.warn("cannot build the indexes and the manifest of a stored segment", {
+      logger.warn("cannot rebuild the indexes and the manifest of a remote segment", {
         key,
         reason: error.message,
       });

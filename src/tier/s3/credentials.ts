@@ -134,7 +134,7 @@ export class CredentialFinder {
     const late = Promise.withResolvers<never>();
     const timer = this.#parts.timers.after(
       SOURCE_TIMEOUT_MS,
-      () => late.reject(new Error(`no answer within ${SOURCE_TIMEOUT_MS} ms`)),
+      () => late.reject(new Error(`no response within ${SOURCE_TIMEOUT_MS} ms`)),
     );
     try {
       return await Promise.race([answer, late.promise]);
@@ -154,7 +154,7 @@ export class CredentialFinder {
     return this.#profileFiles.filter((file) => this.#parts.disk.exists(file)).map((file) => {
       const text = this.#read(file);
       if (!/\r[^\r\n]/.test(text)) return text;
-      throw new StoreError(`only carriage returns end the lines of ${file}; save it with LF or CRLF`);
+      throw new StoreError(`${file} has CR line endings; save it with LF or CRLF`);
     }).join("\n");
   }
 

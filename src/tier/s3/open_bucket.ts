@@ -27,7 +27,9 @@ export function openBucket(settings: BucketSettings, platform: Platform, { autho
 }): S3Store {
   const { http, aws, clock } = platform;
   if (http === undefined || aws === undefined) {
-    throw new UsageError(`remote.storage.url: ${settings.url} needs HTTP, which is not here`);
+    throw new UsageError(
+      `remote.storage.url: ${settings.url} needs HTTP, which this platform does not support`,
+    );
   }
   const { host: bucket, pathname } = new URL(settings.url);
   const credentials = new CredentialFinder(settings.credentials, { ...platform, aws, logger });
@@ -46,5 +48,7 @@ export function openBucket(settings: BucketSettings, platform: Platform, { autho
 
 function checkEndpoint({ name, endpoint }: Profile): void {
   if (endpoint === undefined || /^https?:\/\/[^\/?#@\s]+\/?$/.test(endpoint)) return;
-  throw new StoreError(`endpoint_url of the profile "${name}": is "${endpoint}", wanted https://HOST[:PORT]`);
+  throw new StoreError(
+    `endpoint_url of the profile "${name}": invalid URL "${endpoint}", expected https://HOST[:PORT]`,
+  );
 }

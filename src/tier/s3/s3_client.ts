@@ -131,7 +131,7 @@ export class S3Client {
     const controller = new AbortController();
     const timer = timers.after(
       timeoutMs,
-      () => controller.abort(new Error(`no answer in ${timeoutMs} ms`)),
+      () => controller.abort(new Error(`no response within ${timeoutMs} ms`)),
     );
     try {
       const place = this.#place ?? await this.#locate();

@@ -41,7 +41,7 @@ export class S3Store implements ObjectStore {
     const answer = await this.#client.send({ method: "PUT", key: this.#prefix + key, body });
     // A proxy's own page, such as its login, may come with status 200.
     if (answer.etag === null && answer.body.length > 0) {
-      throw new StoreError(`PUT ${key}: the answer is a page without an ETag, wanted that of a bucket`);
+      throw new StoreError(`PUT ${key}: the response has no ETag; the endpoint may not be an S3 service`);
     }
   }
 
@@ -54,7 +54,7 @@ export class S3Store implements ObjectStore {
       body: new Uint8Array(0),
     });
     const [uploadId] = elementsIn(begun, "UploadId");
-    if (uploadId === undefined) throw new StoreError(`POST ${key}: the answer has no UploadId`);
+    if (uploadId === undefined) throw new StoreError(`POST ${key}: the response has no UploadId`);
     try {
       const parts: string[] = [];
       for (let position = 0; position < content.byteLength; position += PART_BYTES) {
@@ -66,7 +66,7 @@ export class S3Store implements ObjectStore {
           query: { partNumber, uploadId },
           body,
         });
-        if (etag === null) throw new StoreError(`PUT ${key}: the answer to part ${partNumber} has no ETag`);
+        if (etag === null) throw new StoreError(`PUT ${key}: the response to part ${partNumber} has no ETag`);
         parts.push(`<Part><PartNumber>${partNumber}</PartNumber><ETag>${etag}</ETag></Part>`);
       }
       const xml = `<CompleteMultipartUpload>${parts.join("")}</CompleteMultipartUpload>`;
@@ -74,7 +74,10 @@ export class S3Store implements ObjectStore {
       const completed = await this.#client.text({ method: "POST", key, query: { uploadId }, body });
       // The service may begin to answer before it knows whether it succeeds.
       if (!isAnswer(completed, "CompleteMultipartUploadResult")) {
-        const [code = "the answer does not say that the object is complete"] = elementsIn(completed, "Code");
+        const [code = "the response does not confirm that the upload is complete"] = elementsIn(
+          completed,
+          "Code",
+        );
         throw new StoreError(`POST ${key}: ${code}`);
       }
     } catch (error) {
@@ -96,7 +99,9 @@ export class S3Store implements ObjectStore {
     const isRight = given === null ? range.position === 0 : given.startsWith(`bytes ${wanted}/`);
     if (isRight && body.length === range.byteLength) return body;
     const said = given ?? "the whole object";
-    throw new StoreError(`GET ${key}: the answer has ${body.length} bytes and is ${said}, wanted ${wanted}`);
+    throw new StoreError(
+      `GET ${key}: the response has ${body.length} bytes and is ${said}, expected ${wanted}`,
+    );
   }
 
   async list(prefix: string, options: ListOptions = {}): Promise<StoredObject[]> {
@@ -121,7 +126,7 @@ export class S3Store implements ObjectStore {
   #objectIn(xml: string): StoredObject {
     const [key, stored, size] = ["Key", "LastModified", "Size"].map((name) => elementsIn(xml, name)[0]);
     if (key === undefined || stored === undefined) {
-      throw new StoreError("list objects: one has no key or no time");
+      throw new StoreError("list objects: an object has no key or no modification time");
     }
     return {
       key: key.slice(this.#prefix.length),
@@ -154,7 +159,9 @@ export class S3Store implements ObjectStore {
       if (
         !isAnswer(page, "ListBucketResult") || (!isLast && (following === undefined || following === next))
       ) {
-        throw new StoreError(`list s3://${query["prefix"]}: the answer is no listing, or does not go on`);
+        throw new StoreError(
+          `list s3://${query["prefix"]}: the response is not a listing, or has no valid continuation token`,
+        );
       }
       yield page;
       next = isLast ? undefined : following;

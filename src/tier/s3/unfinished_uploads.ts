@@ -41,7 +41,7 @@ export class UnfinishedUploads {
       const query = { uploads: "", prefix };
       const page = await this.#client.text({ method: "GET", key: "", query, ...LISTING });
       if (!isAnswer(page, "ListMultipartUploadsResult")) {
-        throw new StoreError(`list uploads of ${prefix}: the answer is no listing`);
+        throw new StoreError(`list uploads of ${prefix}: the response is not a listing`);
       }
       return sectionsIn(page, "Upload").flatMap((xml) => {
         const [[key], [uploadId]] = [elementsIn(xml, "Key"), elementsIn(xml, "UploadId")];
@@ -70,7 +70,7 @@ export class UnfinishedUploads {
     if (!(error instanceof StoreError)) throw error;
     if (this.#isPaused) return;
     this.#pausedUntilMs = this.#parts.clock.monotonicMs() + PAUSE_MS;
-    const message = `could not ${action} unfinished uploads in remote storage; the next try is in an hour`;
+    const message = `failed to ${action} unfinished uploads in remote storage; retrying in an hour`;
     this.#parts.logger.warn(message, { reason: error.message });
   }
 }

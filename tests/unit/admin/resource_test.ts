@@ -50,5 +50,5 @@ Deno.test("acl: what is listed names the same resource again", () => {
 });
 
 Deno.test("acl: a name that is only a star cannot have a rule of its own", () => {
-  assert.throws(() => parseResource(String.raw`transaction:\*`), /stands for every name/);
+  assert.throws(() => parseResource(String.raw`transaction:\*`), /is the wildcard/);
 });

@@ -172,7 +172,7 @@ Deno.test("a channel that is closed keeps nobody waiting", async () => {
   const world = new World(noTime);
   const answer = world.ask();
   world.channel.close();
-  await assert.rejects(answer, /no controller is known/);
+  await assert.rejects(answer, /the controller is unknown/);
   await world.stop();
 });
 
@@ -188,7 +188,7 @@ Deno.test("a connection that comes too late for one request serves the next one"
   };
   world.activate(address);
   const late = world.channel.send(unregisterBroker, { brokerId: 1 }, { timeoutMs: 20 });
-  await assert.rejects(late, /the connection took too long/);
+  await assert.rejects(late, /connection timeout/);
   assert.equal(await world.ask(), ErrorCode.NONE);
   assert.deepEqual([attempts, connections.size], [1, 1]);
   await world.stop();

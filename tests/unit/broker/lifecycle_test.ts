@@ -158,7 +158,7 @@ Deno.test("a broker that stops asks until it may, and warns once of what keeps f
   world.answer = () => new NetworkError("timeout", "nobody is there");
   await world.advance(2_000);
   for (let attempt = 0; attempt < 5; attempt++) await world.advance(100);
-  assert.deepEqual(world.warnings, ["no answer to a heartbeat"]);
+  assert.deepEqual(world.warnings, ["no response to a heartbeat"]);
   let asked = 0;
   world.answer = ({ wantShutDown }) => ({ shouldShutDown: wantShutDown && ++asked === 3 });
   await world.advance(100);
@@ -189,7 +189,7 @@ Deno.test("a start fails when another live broker has the id, after more than a 
   for (let passedMs = 0; passedMs < 10_000; passedMs += 100) await world.advance(100);
   assert.equal(failure, undefined);
   for (let passedMs = 0; passedMs < 1_500; passedMs += 100) await world.advance(100);
-  assert.match(String(failure), /node\.id: 1 is taken/);
+  assert.match(String(failure), /node\.id: 1 is in use by/);
   assert.equal(world.warnings.length, 1);
 });
 

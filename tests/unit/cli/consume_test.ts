@@ -202,7 +202,7 @@ Deno.test("consume --exit ends when what it wanted to read is deleted meanwhile"
   };
   const { code, stdout, stderr } = await consume(fake, "t --exit");
   assert.deepEqual([code, stdout], [0, ""]);
-  assert.match(stderr, /t-0: offset 0 is not there any more; going on at 2/);
+  assert.match(stderr, /t-0: offset 0 no longer exists; continuing at 2/);
 });
 
 Deno.test("-o is a place where it names one, as in kcat and rpk, and otherwise a format", async () => {
@@ -221,17 +221,17 @@ Deno.test("-o is a place where it names one, as in kcat and rpk, and otherwise a
   for (const word of ["begining", "table"]) {
     const { code, stderr } = await consume(fakeWith(values), `t -e -o ${word}`);
     assert.equal(code, 2);
-    assert.match(stderr, /`-o`: "\w+" is neither a format nor a position; wanted json/);
+    assert.match(stderr, /`-o`: invalid format or position "\w+"; expected json/);
   }
   const twice = await consume(fakeWith(values), "t -o start --from end");
   assert.equal(twice.code, 2);
-  assert.match(twice.stderr, /-o and --from: both say the same thing/);
+  assert.match(twice.stderr, /-o and --from cannot be used together/);
 });
 
 Deno.test("--format refuses the name of a format that is not there, before it reads a record", async () => {
   const { code, stdout, stderr } = await consume(fakeWith(["a", "b"]), "t --exit --format xml");
   assert.deepEqual([code, stdout], [2, ""]);
-  assert.match(stderr, /`--format`: "xml" is not a format; wanted json, raw/);
+  assert.match(stderr, /`--format`: invalid format "xml"; expected json, raw/);
 });
 
 Deno.test("what people type for other tools is understood, or answered with what there is", async () => {
@@ -307,7 +307,7 @@ Deno.test("consume names a topic and an offset that are not there", async () => 
   assert.match(topic.stderr, /^sluice consume: topic "nosuch": there is no such topic/);
   const offset = await consume(fakeWith(["a"]), "t --from 7");
   assert.equal(offset.code, 1);
-  assert.match(offset.stderr, /--from 7: t-0 has no such offset; it holds 0 to 1/);
+  assert.match(offset.stderr, /--from 7: offset out of range for t-0; expected 0 to 1/);
 });
 
 Deno.test("consume follows a topic until it is interrupted, and ends with 130", async () => {
@@ -341,7 +341,7 @@ Deno.test("consume tells a person that it waits, and how to begin with what is t
   process.signal("SIGINT");
   assert.match(
     (await ended).stderr,
-    /^Waiting for new records; --from start begins with those that are there/,
+    /^Waiting for new records; use --from start to read existing ones/,
   );
   fake.close();
 });

@@ -42,7 +42,7 @@ Deno.test("help for a name that there is not says which one is near", async () =
   assert.equal(code, 2);
   assert.match(
     stderr,
-    /^sluice help: "secruity" is neither a command nor a page; did you mean "security"\?\n/,
+    /^sluice help: unknown command or page "secruity"; did you mean "security"\?\n/,
   );
 });
 

@@ -26,11 +26,11 @@ Deno.test("no command is wrong usage, and the help that says so goes to standard
 Deno.test("words that are no command are refused, with the nearest one", async () => {
   const top = await run("brokr");
   assert.equal(top.code, 2);
-  assert.match(top.stderr, /^sluice: "brokr" is not a command; did you mean "sluice broker"\?\n/);
+  assert.match(top.stderr, /^sluice: unknown command "brokr"; did you mean "sluice broker"\?\n/);
   const nested = await run("topic crate");
   assert.match(
     nested.stderr,
-    /^sluice topic: "crate" is not a command; did you mean "sluice topic create"\?\n/,
+    /^sluice topic: unknown command "crate"; did you mean "sluice topic create"\?\n/,
   );
 });
 
@@ -79,33 +79,33 @@ Deno.test("options that do not exist are refused, with the nearest one", async (
 Deno.test("an option before the command is refused with where it belongs", async () => {
   const { code, stderr } = await run("--bootstrap a:1 topic list");
   assert.equal(code, 2);
-  assert.match(stderr, /"--bootstrap" comes before a command/);
+  assert.match(stderr, /unexpected "--bootstrap" before the command/);
 });
 
 Deno.test("values that cannot be are refused with the option, the value and what is wanted", async () => {
   const cases: readonly (readonly [string, RegExp])[] = [
-    ["broker --listen nowhere", /--listen.*"nowhere" is not an address; wanted HOST:PORT/],
+    ["broker --listen nowhere", /--listen.*invalid address "nowhere"; expected HOST:PORT/],
     ["broker --log-level loud", /--log-level.*"loud"/],
     [
       "broker --set log.segment.byte=1",
-      /log\.segment\.byte: is not a config; did you mean log\.segment\.bytes\?/,
+      /log\.segment\.byte: unknown config; did you mean log\.segment\.bytes\?/,
     ],
-    ["broker --set x", /--set.*"x" is not a setting; wanted KEY=VALUE/],
+    ["broker --set x", /--set.*invalid setting "x"; expected KEY=VALUE/],
     ["broker --node-id -1", /--node-id/],
     ["broker --ephemeral --data-dir d", /--ephemeral and --data-dir/],
     ["topic create t --partitions none", /--partitions.*"none"/],
-    ["topic create t -c retention.ms=soon", /retention\.ms: "soon" is not a duration; wanted/],
-    ["topic create t --config cleanup.policy", /"cleanup\.policy" is not a setting; wanted KEY=VALUE/],
+    ["topic create t -c retention.ms=soon", /retention\.ms: "soon" is not a duration; expected/],
+    ["topic create t --config cleanup.policy", /invalid setting "cleanup\.policy"; expected KEY=VALUE/],
     ["topic create t --config a --config b", /"b" is a second file of client configs/],
     ["topic trim t", /--before/],
-    ["topic create", /Wanted the name of at least one topic/],
+    ["topic create", /Expected the name of at least one topic/],
     ["topic alter t", /nothing to change; expected --partitions, --config or --delete-config/],
-    ["consume t --from yesterday", /--from.*"yesterday" is not a position; wanted start, end/],
-    ["consume t --format %x", /--format: "%x" in "%x" stands for nothing/],
+    ["consume t --from yesterday", /--from.*invalid position "yesterday"; expected start, end/],
+    ["consume t --format %x", /--format: unknown placeholder "%x" in "%x"/],
     ["consume t --count 0", /--count/],
-    ["produce t --rate fast", /--rate.*"fast" is not a rate/],
+    ["produce t --rate fast", /--rate.*invalid rate "fast"/],
     ["produce t --acks 2", /--acks.*"2"/],
-    ["produce t --format json --tombstone", /a JSON object says all of that/],
+    ["produce t --format json --tombstone", /cannot be used with JSON input/],
     ["completions tcsh", /"tcsh"/],
   ];
   for (const [line, wanted] of cases) {
@@ -135,21 +135,21 @@ Deno.test("a port that takes connections and says nothing may be that of HTTP", 
   const args = ["topic", "list", "--timeout", "100ms", "-b", `127.0.0.1:${port}`];
   const { code, stderr } = await runProgram({ args }, network);
   assert.equal(code, 3);
-  assert.match(stderr, /no response within .*\n.*the port for Kafka's clients, 9092.* HTTP has/);
+  assert.match(stderr, /no response within .*\n.*the Kafka port \(9092.* HTTP uses/);
 });
 
 Deno.test("a config that is nearly known is refused with the right name, before a broker is asked", async () => {
   const cases: readonly (readonly [string, string])[] = [
     [
       "topic create t -c cleanup.polisy=compact",
-      "cleanup.polisy: is not a config here; did you mean cleanup.policy?",
+      "cleanup.polisy: unknown config; did you mean cleanup.policy?",
     ],
-    ["topic alter t -d retension.ms", "retension.ms: is not a config here; did you mean retention.ms?"],
+    ["topic alter t -d retension.ms", "retension.ms: unknown config; did you mean retention.ms?"],
     [
       "config set retension.ms=1h --topic t",
-      "retension.ms: is not a config here; did you mean retention.ms?",
+      "retension.ms: unknown config; did you mean retention.ms?",
     ],
-    ["config set retension.ms --topic t", "retension.ms: is not a config here; did you mean retention.ms?"],
+    ["config set retension.ms --topic t", "retension.ms: unknown config; did you mean retention.ms?"],
   ];
   for (const [line, wanted] of cases) {
     const command = line.split(" ").slice(0, 2).join(" ");
@@ -160,14 +160,14 @@ Deno.test("a config that is nearly known is refused with the right name, before 
 Deno.test("a timeout of a few milliseconds says so when it is up", async () => {
   const short = await run("topic list -b 127.0.0.1:1 --timeout 1");
   assert.equal(short.code, 3);
-  assert.match(short.stderr, /^The --timeout of 1 ms was up; "--timeout 1s" would be seconds\.$/m);
-  assert.doesNotMatch((await run("topic list -b 127.0.0.1:1 --timeout 200ms")).stderr, /was up/);
+  assert.match(short.stderr, /^The --timeout of 1 ms expired; for seconds, write "--timeout 1s"\.$/m);
+  assert.doesNotMatch((await run("topic list -b 127.0.0.1:1 --timeout 200ms")).stderr, /ms expired/);
 });
 
 Deno.test("addresses that are wrong in the environment are named with their variable", async () => {
   const { code, stderr } = await run("topic list", { SLUICE_BOOTSTRAP: "a:b:c" });
   assert.equal(code, 2);
-  assert.match(stderr, /SLUICE_BOOTSTRAP: "a:b:c" is not an address/);
+  assert.match(stderr, /SLUICE_BOOTSTRAP: invalid address "a:b:c"/);
 });
 
 function leavesOf(group: Group, path: readonly string[] = []): [string[], Leaf][] {

@@ -87,7 +87,7 @@ Deno.test("an empty line is an empty value, and nothing where each line has a ke
   assert.deepEqual(made(""), [null, ""]);
   const keyed = recordMaker({ ...plain, keySeparator: ":" });
   assert.equal(keyed(encodeUtf8(" \t")), null);
-  assert.throws(() => keyed(encodeUtf8("no key")), /there is no ":"/);
+  assert.throws(() => keyed(encodeUtf8("no key")), /missing separator ":"/);
 });
 
 Deno.test("a line is a value, or a key and a value at the first separator", () => {
@@ -133,33 +133,33 @@ Deno.test("JSON says null and bytes that are no text", () => {
 Deno.test("blank lines between JSON records are nothing, and bytes that are no text are refused", () => {
   const make = recordMaker({ format: "json", tombstone: false, headers: [] });
   assert.equal(make(encodeUtf8("  \t")), null);
-  assert.throws(() => make(Uint8Array.of(0x22, 0xfc, 0x22)), /not UTF-8/);
+  assert.throws(() => make(Uint8Array.of(0x22, 0xfc, 0x22)), /invalid UTF-8/);
 });
 
 Deno.test("JSON over many lines is refused with how to write it", () => {
   for (const line of ["[", " {"]) {
     assert.throws(
       () => recordMaker({ ...plain, format: "json" })(encodeUtf8(line)),
-      /one JSON object on each line/,
+      /one JSON object per line/,
     );
   }
 });
 
 Deno.test("JSON that is no record is refused with what is wanted", () => {
   const cases: readonly (readonly [string, RegExp])[] = [
-    ["{", /not JSON/],
-    ['{"value":1}\r{"value":2}\r', /only carriage returns end the lines of this file/],
-    ["[]", /wanted an object/],
-    ["1.50", /wanted an object/],
-    [`{"value":1,"headers":1.50}`, /"headers": wanted/],
-    [`{"key":"a"}`, /wanted a "value"/],
-    [`{"value":"a","vaule":"b"}`, /"vaule" is not a field/],
-    [`{"value":"a","partition":-1}`, /"partition": wanted a whole number/],
-    [`{"value":"a","timestamp":"soon"}`, /"timestamp": wanted/],
-    [`{"value":"a","timestamp":-2}`, /"timestamp": wanted/],
-    [`{"value":"a","headers":"x"}`, /"headers": wanted/],
-    [`{"value":"a","headers":[{"value":"x"}]}`, /"headers": wanted a key/],
-    [`{"valueBase64":"%"}`, /"valueBase64": wanted base64/],
+    ["{", /invalid JSON/],
+    ['{"value":1}\r{"value":2}\r', /this file has CR line endings/],
+    ["[]", /expected an object/],
+    ["1.50", /expected an object/],
+    [`{"value":1,"headers":1.50}`, /"headers": expected/],
+    [`{"key":"a"}`, /missing "value"/],
+    [`{"value":"a","vaule":"b"}`, /unknown record field "vaule"/],
+    [`{"value":"a","partition":-1}`, /"partition": expected a non-negative integer/],
+    [`{"value":"a","timestamp":"soon"}`, /"timestamp": expected/],
+    [`{"value":"a","timestamp":-2}`, /"timestamp": expected/],
+    [`{"value":"a","headers":"x"}`, /"headers": expected/],
+    [`{"value":"a","headers":[{"value":"x"}]}`, /"headers": expected a string as key/],
+    [`{"valueBase64":"%"}`, /"valueBase64": expected base64/],
   ];
   for (const [line, wanted] of cases) assert.throws(() => jsonRecord(line), wanted, line);
 });
@@ -229,7 +229,7 @@ Deno.test("produce counts what was not stored and ends with 1", async () => {
   try {
     const ran = await produce(fake, "t -k :", "a:1\nnone\nb:2\n");
     assert.equal(ran.code, 1);
-    assert.match(ran.stderr, /line 2: there is no ":"/);
+    assert.match(ran.stderr, /line 2: missing separator ":"/);
     assert.match(ran.stderr, /1 of 3 records were not stored/);
     assert.deepEqual(fake.values("t"), ["1", "2"]);
     fake.onProduce = () => ErrorCode.INVALID_RECORD;
@@ -249,7 +249,7 @@ Deno.test("produce says once why it waits when brokers refuse records for now", 
   try {
     const { code, stderr } = await produce(fake, "t", "x\n");
     assert.equal(code, 0);
-    assert.match(stderr, /^not stored yet, trying again: t-0: fewer replicas are in sync than [^\n]*\n$/);
+    assert.match(stderr, /^not stored yet, retrying: t-0: fewer replicas are in sync than [^\n]*\n$/);
     assert.deepEqual(fake.values("t"), ["x"]);
   } finally {
     fake.close();
@@ -266,7 +266,7 @@ Deno.test("produce tells a person on a terminal how much was stored", async () =
       isTerminal: true,
     }, fake.network);
     assert.equal(ran.code, 0);
-    assert.match(ran.stderr, /Ctrl-D ends[^]*2 records stored\n$/);
+    assert.match(ran.stderr, /Press Ctrl-D to finish[^]*2 records stored\n$/);
   } finally {
     fake.close();
   }
@@ -286,7 +286,10 @@ Deno.test("produce leaves the line alone that a person types, and says after Ctr
     await until(() => fake.values("t").length >= 2, "two records");
     assert.ok(process.signal("SIGINT"));
     assert.equal(await ended, 130);
-    assert.equal(process.stderr.text, "Type records, one a line. Ctrl-D ends.\n2 records stored\n");
+    assert.equal(
+      process.stderr.text,
+      "Type one record per line. Press Ctrl-D to finish.\n2 records stored\n",
+    );
   } finally {
     fake.close();
   }
@@ -324,7 +327,7 @@ Deno.test("produce aborts its transaction when it is told to end, and says that 
       if (signal === "SIGHUP") process.signal(signal);
     });
     assert.deepEqual([code, ends], [130, ["abort"]], signal);
-    assert.match(stderr, /told to end before .*, so none of its records counts\n$/);
+    assert.match(stderr, /interrupted before .*, so none of its records is committed\n$/);
     assert.doesNotMatch(stderr, /stored/);
   }
 });

@@ -215,7 +215,7 @@ Deno.test("a topic that was deleted ends the reading with its name", async () =>
     fetcher.add({ topic: "t", partition: 0 }, 0);
     const next = fetcher.next();
     fake.topics.delete("t");
-    await assert.rejects(next, /topic "t": the topic is not there any more/);
+    await assert.rejects(next, /topic "t": the topic no longer exists/);
   });
 });
 

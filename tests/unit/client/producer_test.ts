@@ -284,7 +284,7 @@ Deno.test("a record that finds no leader in time has failed, with the reason", a
     await send("a");
     await producer.flush();
     assert.equal(reports.length, 1);
-    assert.match(reports[0]!.error!.message, /t-0: not stored within 30 ms: .*NOT_ENOUGH_REPLICAS/);
+    assert.match(reports[0]!.error!.message, /t-0: delivery timed out after 30 ms: .*NOT_ENOUGH_REPLICAS/);
   });
 });
 

@@ -79,11 +79,14 @@ Deno.test("an internal config is shown only where it is set", () => {
 
 Deno.test("the documentation of a config that changes nothing says so", () => {
   const rows = describeBroker(new BrokerConfig());
-  assert.match(rowOf(rows, "remote.log.manager.thread.pool.size").documentation, /does not act on it yet\.$/);
-  assert.doesNotMatch(rowOf(rows, "log.segment.bytes").documentation, /does not act/);
+  assert.match(
+    rowOf(rows, "remote.log.manager.thread.pool.size").documentation,
+    /has no effect in Sluice yet\.$/,
+  );
+  assert.doesNotMatch(rowOf(rows, "log.segment.bytes").documentation, /has no effect/);
 });
 
 Deno.test("the documentation of a group's session timeout does not say that it changes nothing", () => {
   const row = rowOf(describeGroup(new BrokerConfig(), new Map()), "consumer.session.timeout.ms");
-  assert.doesNotMatch(row.documentation, /does not act/);
+  assert.doesNotMatch(row.documentation, /has no effect/);
 });

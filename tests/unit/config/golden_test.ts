@@ -250,8 +250,8 @@ Deno.test("DescribeConfigs answers as Kafka does after dynamic changes (KIP-226)
 /** What Kafka starts with and Sluice does not, because it would not be what its operator wants. */
 const refusedHere: Readonly<Record<string, string>> = {
   "authorizer.class.name": "a class of one's own cannot be run, and would protect nothing",
-  "max.connection.creation.rate": "nobody could connect",
-  "max.connections": "nobody could connect",
+  "max.connection.creation.rate": "no client could connect",
+  "max.connections": "no client could connect",
   "num.replica.alter.log.dirs.threads": "nothing would move",
 };
 

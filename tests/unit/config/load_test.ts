@@ -62,18 +62,18 @@ broker.rack: 1
 Deno.test("a wrong value is refused with the name, the value and the range", async () => {
   assert.equal(
     await refused(yaml("log.segment.bytes: 10 apples")),
-    'log.segment.bytes: "10 apples" is not a size; wanted a whole number of bytes or a size such as 10MiB, ' +
+    'log.segment.bytes: "10 apples" is not a size; expected a whole number of bytes or a size such as 10MiB, ' +
       "from 1048576 up",
   );
   assert.equal(
     await refused({ flags: [["log.segment.bytes", "1KiB"]] }),
-    'log.segment.bytes: "1KiB" is not allowed; wanted a whole number of bytes or a size such as 10MiB, ' +
+    'log.segment.bytes: "1KiB" is not allowed; expected a whole number of bytes or a size such as 10MiB, ' +
       "from 1048576 up",
   );
-  assert.match(await refused({ flags: [["compression.type", "brotli"]] }), /wanted one of .*zstd/);
+  assert.match(await refused({ flags: [["compression.type", "brotli"]] }), /expected one of .*zstd/);
   assert.match(
     await refused({ flags: [["log.roll.hours", "90m"]] }),
-    /is not a duration; wanted .* 7d, from 1 up/,
+    /; expected .* 7d, from 1 up/,
   );
   assert.match(await refused({ flags: [["compression.gzip.level", "0"]] }), /from 1 to 9, or -1$/);
 });
@@ -87,10 +87,10 @@ Deno.test("a secret is never shown (KIP-226)", async () => {
 Deno.test("all wrong settings are reported at once, unknown names with a suggestion", async () => {
   const message = await refused(yaml("log.segment.byte: 5\nnum.partitions: x\nretention.ms: 5\nzzzz: 1\n"));
   assert.deepEqual(message.split("\n").map((line) => line.replace(/ is not a whole.*/, "")), [
-    "log.segment.byte: is not a config; did you mean log.segment.bytes?",
+    "log.segment.byte: unknown config; did you mean log.segment.bytes?",
     'num.partitions: "x"',
-    "retention.ms: is a config of topics; a broker's default for it is log.retention.ms",
-    "zzzz: is not a config",
+    "retention.ms: is a topic config; the broker-wide default for it is log.retention.ms",
+    "zzzz: unknown config",
   ]);
 });
 
@@ -117,7 +117,7 @@ Deno.test("an unknown variable is a warning, one that Kubernetes sets is nothing
     },
   });
   assert.deepEqual(warnings, [
-    "environment variable SLUICE_LOG_SEGMENT_BYTE: is not a config; did you mean SLUICE_LOG_SEGMENT_BYTES?",
+    "environment variable SLUICE_LOG_SEGMENT_BYTE: unknown config; did you mean SLUICE_LOG_SEGMENT_BYTES?",
   ]);
 });
 
@@ -141,7 +141,7 @@ rsm.config.bucket=b
   assert.equal(config.get("node.id"), 7);
   assert.deepEqual(config.get("log.dirs"), ["/var/lib/kafka", "/data"]);
   assert.deepEqual(config.get("advertised.listeners"), ["PLAINTEXT://host:9092"]);
-  assert.deepEqual(warnings, ["rsm.config.bucket: is not a config"]);
+  assert.deepEqual(warnings, ["rsm.config.bucket: unknown config"]);
 });
 
 Deno.test("variables in a server.properties get their values from Kafka's own providers (KIP-421)", async () => {
@@ -166,11 +166,11 @@ Deno.test("variables in a server.properties get their values from Kafka's own pr
   assert.deepEqual([config.get("cluster.id"), warnings], ["${other:x}", []]);
   assert.match(
     await refused(load(provider("env", "EnvVar") + "log.dirs=${env:NOWHERE}\n")),
-    /^log\.dirs: there is no value for \$\{env:NOWHERE\}$/,
+    /^log\.dirs: no value found for \$\{env:NOWHERE\}$/,
   );
   assert.match(
     await refused(load("config.providers.vault.class=com.example.Vault\nlog.dirs=${vault:a:b}\n")),
-    /^config\.providers\.vault\.class: "com\.example\.Vault" cannot run here, and log\.dirs needs it/,
+    /^config\.providers\.vault\.class: unsupported provider "com\.example\.Vault", which log\.dirs needs/,
   );
   const unused = "config.providers.vault.class=com.example.Vault\nconfluent.license=${vault:a:b}\n";
   assert.equal((await loadConfig(load(unused))).config.statics.get("confluent.license"), undefined);
@@ -178,9 +178,9 @@ Deno.test("variables in a server.properties get their values from Kafka's own pr
 
 Deno.test("a file that is not a config file is refused with its name", async () => {
   assert.match(await refused(yaml("a: [1\nb: 2")), /^config file sluice\.yaml: .* at line \d+/);
-  assert.match(await refused(yaml("- a\n- b")), /wanted a map/);
+  assert.match(await refused(yaml("- a\n- b")), /expected a map/);
   assert.match(await refused(yaml("num.partitions: 1\nnum: {partitions: 2}")), /num\.partitions: set twice/);
-  assert.match(await refused(yaml("log.dirs: [{a: 1}]")), /log\.dirs: a list .* only texts/);
+  assert.match(await refused(yaml("log.dirs: [{a: 1}]")), /log\.dirs: a list .* only strings/);
 });
 
 Deno.test("an empty file sets nothing", async () => {
@@ -245,7 +245,7 @@ Deno.test("the variables of Kafka's images are configs, below those of Sluice an
   assert.equal(config.get("cluster.id"), "5L6g3nShT-eMCtK--X86sw");
   assert.equal(config.statics.get("listener.name.out_side.ssl.keystore.location")?.text, "/k");
   assert.match(notes.join("\n"), /KAFKA_NODE_ID.*KAFKA_CFG_NUM_PARTITIONS, CLUSTER_ID/);
-  assert.deepEqual(warnings, ["environment: not configs, and ignored: KAFKA_BROKERS"]);
+  assert.deepEqual(warnings, ["environment: ignored unknown configs: KAFKA_BROKERS"]);
 });
 
 Deno.test("Kafka's images are told the names of key stores and of the files with their passwords", () => {
@@ -294,7 +294,7 @@ Deno.test("broker.id is the node's id, and must not contradict it", async () => 
     (await loadConfig({ ...file("broker.id=3"), flags: [["node.id", "4"]] })).config.get("node.id"),
     4,
   );
-  assert.match(await refused(file("broker.id=3\nnode.id=4")), /broker\.id: "3" is not the node\.id "4"/);
+  assert.match(await refused(file("broker.id=3\nnode.id=4")), /broker\.id: "3" differs from node\.id "4"/);
 });
 
 Deno.test("a file of Kafka's time with ZooKeeper is refused with the way out", async () => {

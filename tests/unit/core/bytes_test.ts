@@ -218,7 +218,7 @@ Deno.test("a string that no broker takes is a mistake of whoever chose it, when 
   writer.refusesLongStrings = true;
   const problem = {
     name: "UsageError",
-    message: /"x+\.\.\." takes 32768 bytes; a string in Kafka has at most 32767/,
+    message: /"x+\.\.\." has 32768 bytes; a Kafka string is limited to 32767/,
   };
   assert.throws(() => writer.writeString("x".repeat(32_768)), problem);
   assert.throws(() => writer.writeCompactString("x".repeat(32_768)), problem);

@@ -270,7 +270,7 @@ Deno.test("after a kill a transaction marker that has changed on the disk is a l
   disk.open(log.active.path(".log")).write(new Uint8Array([8]), markerAt + 50);
   let losses = 0;
   const again = await openTinyLog(disk.afterKill(), { isAllWritten: true, onLoss: () => losses++ });
-  const damage = "the control batch at offset 1 is not what was written";
+  const damage = "the control batch at offset 1 is corrupt";
   assert.deepEqual([again.log.logEndOffset, again.log.damage, losses], [2, damage, 1]);
 });
 

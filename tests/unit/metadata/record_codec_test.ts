@@ -31,8 +31,8 @@ Deno.test("what this program cannot read is refused, not skipped", () => {
   const refused: [number[], RegExp][] = [
     [[2, 2, 0], /frame version 2/],
     [[1, 99, 0], /unknown type 99/],
-    [[1, 2, 1], /version 1 is not one of 0-0/],
-    [[1, 20, 0, 0, 0], /1 bytes are left over/],
+    [[1, 2, 1], /unsupported version 1; expected 0-0/],
+    [[1, 20, 0, 0, 0], /1 unexpected trailing bytes/],
   ];
   for (const [bytes, message] of refused) {
     assert.throws(() => decodeMetadataRecord(Uint8Array.from(bytes)), message);

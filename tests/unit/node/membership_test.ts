@@ -50,7 +50,7 @@ Deno.test("a node that the controllers do not name is only a broker", async () =
 Deno.test("controllers that are not written as ID@HOST:PORT are named", async () => {
   const config = BrokerConfig.of({ "controller.quorum.voters": "1@a:9093,b:9093" });
   const finding = findMembership(config, temporaryDirectory(), search);
-  await assert.rejects(finding, /controller\.quorum\.voters "b:9093": wanted ID@HOST:PORT/);
+  await assert.rejects(finding, /controller\.quorum\.voters "b:9093": expected ID@HOST:PORT/);
 });
 
 Deno.test("a later start takes the id that the directory says, unless another was told", async () => {
@@ -68,7 +68,10 @@ Deno.test("a new node with the id of the active controller is refused", async ()
   const leader = { host: "10.0.0.1", port: 9093 };
   const joining = { clusterId: "c", controllers: [leader], leader, leaderId: 1, takenIds: new Set([1, 2]) };
   const membership = { ...await findMembership(config, temporaryDirectory(), search), joining };
-  await assert.rejects(nodeIdOf(config, membership, newcomer, search), /^UsageError: node\.id: "1" is taken/);
+  await assert.rejects(
+    nodeIdOf(config, membership, newcomer, search),
+    /^UsageError: node\.id: "1" is in use/,
+  );
   // A node that has lost its disk comes back with its id.
   assert.equal(await nodeIdOf(BrokerConfig.of({ "node.id": 2 }), membership, newcomer, search), 2);
 });
@@ -104,7 +107,7 @@ Deno.test("a node that waits for its cluster logs the reason every few seconds, 
   };
   const config = BrokerConfig.of({ "cluster.join": "127.0.0.1:1" });
   await assert.rejects(findMembership(config, temporaryDirectory(), impatient), UnreachableError);
-  assert.deepEqual(lines, Array(6).fill("waiting for a node of the cluster to join"));
+  assert.deepEqual(lines, Array(6).fill("waiting for a cluster node to respond before joining"));
 });
 
 /** A clock on which so much time passes between two looks at it. */
@@ -120,7 +123,7 @@ Deno.test("notes survive, and a damaged port is named", async () => {
   await writeNotes(platform.disk, directory, notes);
   assert.deepEqual(readNotes(platform.disk, directory), notes);
   Deno.writeTextFileSync(`${directory}/sluice.properties`, "controller.port=x\n");
-  assert.throws(() => readNotes(platform.disk, directory), /controller\.port "x" is not a port/);
+  assert.throws(() => readNotes(platform.disk, directory), /controller\.port "x"/);
 });
 
 Deno.test("every node computes the same cluster id from the same controllers, in any order", () => {

@@ -35,7 +35,7 @@ for (const [settings, problem] of refused) {
 Deno.test("brokers do not talk in the open when a protection is asked for", () => {
   const asked = (listeners: string, protocol: string, more: Settings = {}) => () =>
     refuseOpenPeers(BrokerConfig.of({ listeners, "security.inter.broker.protocol": protocol, ...more }));
-  assert.throws(asked("PLAINTEXT://:1", "SSL"), /"SSL" is asked for, and .* PLAINTEXT speaks PLAINTEXT/);
+  assert.throws(asked("PLAINTEXT://:1", "SSL"), /"SSL" does not match .* PLAINTEXT, which uses PLAINTEXT/);
   assert.throws(asked("SSL://:1", "SASL_SSL"), UsageError);
   assert.throws(asked("SASL_PLAINTEXT://:1,SSL://:2", "SASL_SSL"), UsageError);
   const named = { "inter.broker.listener.name": "PLAINTEXT" };
@@ -76,5 +76,5 @@ Deno.test("an authorizer that cannot be run is refused", async () => {
 
 Deno.test("a security protocol that does not exist is refused, not taken for plaintext", async () => {
   const loading = loadConfig({ flags: [[map, "OUT:TLS"]] });
-  await assert.rejects(loading, /protocol\.map: "OUT:TLS" is not allowed; wanted NAME:PROTOCOL/);
+  await assert.rejects(loading, /protocol\.map: "OUT:TLS" is not allowed; expected NAME:PROTOCOL/);
 });

@@ -14,7 +14,7 @@ Deno.test("what is not an address is told with what was wanted", () => {
     assert.throws(() => parseAddress(text), UsageError, text);
   }
   assert.throws(() => parsePeerAddress(":9092", "cluster.join"), {
-    message: 'cluster.join: ":9092" is not an address; wanted HOST:PORT, such as 127.0.0.1:9092',
+    message: 'cluster.join: invalid address ":9092"; expected HOST:PORT, such as 127.0.0.1:9092',
   });
 });
 

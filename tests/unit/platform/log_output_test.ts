@@ -83,7 +83,10 @@ Deno.test("a reader that stalls costs bounded memory, and is told what it missed
   const kept = stream.lines.length;
   log.logger.info("again");
   await log.flush();
-  assert.match(stream.lines[kept]!, /dropped messages that nobody read in time lines=\d+\n/);
+  assert.match(
+    stream.lines[kept]!,
+    /dropped log messages, because the output was not read fast enough lines=\d+\n/,
+  );
   assert.equal(Number(/lines=(\d+)/.exec(stream.lines[kept]!)![1]), 5000 - kept);
   assert.match(stream.lines[kept + 1]!, /again/);
 });

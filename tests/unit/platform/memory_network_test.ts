@@ -16,7 +16,8 @@ Deno.test("a listener that nobody serves refuses once its queue is full", async 
       for (; accepted < 10_000; accepted++) await network.connect(listener.address);
     },
     (error) =>
-      error instanceof NetworkError && error.code === "refused" && /wait to be accepted/.test(error.message),
+      error instanceof NetworkError && error.code === "refused" &&
+      /are waiting to be accepted/.test(error.message),
   );
   assert.equal(accepted, 511);
   assert.notEqual(await listener.accept(), null);

@@ -10,12 +10,12 @@ const cases: readonly (readonly [name: string, cause: unknown, reason: RegExp])[
   [
     "Bun, TLS 1.3",
     Object.assign(new Error("BAD_PACKET_LENGTH"), { code: "BAD_PACKET_LENGTH" }),
-    /do not trust/,
+    /may not trust/,
   ],
   [
     "Deno",
     Object.assign(new Error("received fatal alert: UnknownCA"), { code: "ERR_SSL_TLSV1_ALERT_UNKNOWN_CA" }),
-    /does not trust the authority/,
+    /does not trust the CA/,
   ],
   [
     "Node",
@@ -28,7 +28,7 @@ const cases: readonly (readonly [name: string, cause: unknown, reason: RegExp])[
   [
     "Node, a client that left",
     new Error(`80:error:0A:SSL routines:f:unexpected eof while reading:${place}:`),
-    /left/,
+    /disconnected during the handshake/,
   ],
 ];
 

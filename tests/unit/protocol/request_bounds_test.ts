@@ -32,7 +32,7 @@ function heard(groupId: string, version: number, change = (_frame: Uint8Array) =
 Deno.test("requests: a string is as long as one of Kafka can be, also where the protocol has room for more", () => {
   const longest = "x".repeat(MAX_STRING_BYTES);
   for (const version of [0, heartbeat.request.versions.max]) assert.equal(heard(longest, version), longest);
-  const tooLong = { name: "DecodeError", message: /more than 32767 bytes/ };
+  const tooLong = { name: "DecodeError", message: /exceeds 32767 bytes/ };
   for (const text of [`${longest}x`, "x".repeat(1_000_000), "\u00e9".repeat(MAX_STRING_BYTES / 2 + 1)]) {
     assert.throws(() => heard(text, heartbeat.request.versions.max), tooLong);
   }

@@ -61,11 +61,12 @@ Deno.test("an election is told once, with its reason, the votes and the winner",
   };
   step(tick, ["leader", 1, 5], [leads(1, 5), won]);
   assert.deepEqual(said, [
-    'a controller leads the metadata quorum {"leader":3,"epoch":4}',
-    'asking the other controllers whether to elect a leader {"epoch":4,"reason":"the process of the leader, node 3, is gone"}',
-    'standing for election as the leader of the controllers {"epoch":5}',
-    'a controller leads the metadata quorum {"leader":1,"epoch":5}',
-    'won the election of the controllers {"epoch":5,"votes":"1,2"}',
+    'the metadata quorum has a leader {"leader":3,"epoch":4}',
+    'starting a pre-vote among the controllers {"epoch":4,"reason":"the process of the leader, node 3, ' +
+    'has exited"}',
+    'starting an election as a candidate for quorum leader {"epoch":5}',
+    'the metadata quorum has a leader {"leader":1,"epoch":5}',
+    'elected leader of the metadata quorum {"epoch":5,"votes":"1,2"}',
   ]);
 });
 
@@ -91,6 +92,6 @@ Deno.test("votes are told with who asked for them, a repeated refusal once", () 
   ask(false, 5);
   assert.deepEqual(said, [
     'voted for a controller {"candidate":2,"epoch":6}',
-    'refused a controller its vote {"candidate":2,"epoch":5,"reason":"epoch 6 has begun"}',
+    'rejected a vote request from a controller {"candidate":2,"epoch":5,"reason":"epoch 6 has begun"}',
   ]);
 });

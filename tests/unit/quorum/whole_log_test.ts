@@ -14,5 +14,5 @@ Deno.test("a metadata log that is cut while all of it is read is no fault of the
     clock: time.clock,
     timers: time,
   });
-  await assert.rejects(image, { name: "DecodeError", message: /at 0: it was cut meanwhile/ });
+  await assert.rejects(image, { name: "DecodeError", message: /at 0: it was truncated during the read/ });
 });

@@ -90,5 +90,5 @@ Deno.test("a wrapper whose messages are not what it says is a DecodeError", () =
   assert.throws(() => recordsIn(bytes), DecodeError);
   const empty = oldRecordsOf("magic 0 lz4").bytes;
   empty[17] = 0x05;
-  assert.throws(() => recordsIn(empty), /no compression type 5/);
+  assert.throws(() => recordsIn(empty), /unknown compression type 5/);
 });

@@ -52,19 +52,19 @@ Deno.test("the smallest record has seven bytes", () => {
 const malformed: readonly (readonly [name: string, hex: string, says: RegExp])[] = [
   ["a length shorter than the record", "0a000000010100", /do not fit/],
   ["a length longer than the record", "0e00000001010000", /ends at/],
-  ["a length beyond the payload", "10000000010100", /does not fit/],
-  ["a negative length", "01000000010100", /does not fit/],
+  ["a length beyond the payload", "10000000010100", /invalid record length/],
+  ["a negative length", "01000000010100", /invalid record length/],
   ["a varint that does not end", "0c00ffffffffffffffffffff", /more than 64 bits/],
   ["an offset delta that is negative", "0c000001010100", /offset delta -1/],
   ["an offset delta above the batch's last", "0c000002010100", /offset delta 1/],
-  ["a key length of -2", "0c000000030100", /length of -2/],
+  ["a key length of -2", "0c000000030100", /invalid length -2/],
   ["a key beyond the payload", "0c000000080100", /remain/],
-  ["a value length of -2", "0c000000010300", /length of -2/],
+  ["a value length of -2", "0c000000010300", /invalid length -2/],
   ["more headers than fit", "0c000000010108", /headers do not fit/],
   ["a negative count of headers", "0c000000010101", /headers do not fit/],
   ["a header with a null key", "100000000101020101", /-1 bytes/],
-  ["a header value length of -2", "100000000101020003", /length of -2/],
-  ["bytes after the last record", "0c00000001010000", /left after/],
+  ["a header value length of -2", "100000000101020003", /invalid length -2/],
+  ["bytes after the last record", "0c00000001010000", /unexpected bytes after/],
 ];
 for (const [name, hex, says] of malformed) {
   Deno.test(`a batch with ${name} is a DecodeError`, () => {
@@ -80,7 +80,7 @@ Deno.test("a count that the payload cannot hold is refused before any record", (
   const payload = fromHex("0c000000010100");
   assert.throws(() => new RecordCursor(batchWith(payload, { count: 2, lastOffsetDelta: 9 })), DecodeError);
   assert.throws(() => new RecordCursor(batchWith(payload, { count: -1 })), DecodeError);
-  assert.throws(() => [...recordsOf(batchWith(payload, { count: 0 }))], /7 bytes are left/);
+  assert.throws(() => [...recordsOf(batchWith(payload, { count: 0 }))], /7 unexpected bytes/);
 });
 
 Deno.test("offset deltas must go up: a repeated one would give two records one offset", () => {

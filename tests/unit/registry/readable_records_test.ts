@@ -17,7 +17,7 @@ const schemaOf = (text: string, type: SchemaType = "AVRO") =>
   new FencedSchema({ type, text, references: [] }, fence);
 const withId = (id: number, ...data: number[]) =>
   Uint8Array.of(0, id >>> 24, id >>> 16, id >>> 8, id, ...data.length === 0 ? [2] : data);
-const UNKNOWN = "the registry has no such schema, or this user may not see it";
+const UNKNOWN = "the registry has no such schema, or this user is not authorized to see it";
 
 function fetched(records: readonly (Uint8Array | Partial<KafkaRecord>)[]): FetchedRecords {
   const builder = new BatchBuilder({ baseOffset: 0 });
@@ -146,7 +146,7 @@ Deno.test("a record is shown as far as it can be, with the reason", async () => 
   const schema = schemaOf(`{"type":"record","name":"R","fields":[{"name":"a","type":["null","string"]}]}`);
   assert.deepEqual(await world({ schema }).show([withId(1, 2, 2, 0xff), withId(1, 0, 0), withId(1, 2, 8)]), [
     `{"a":"\ufffd"}!schema 1: a: the text is not UTF-8`,
-    `{"a":null}!schema 1: 1 bytes follow that are none of the schema`,
+    '{"a":null}!schema 1: 1 unexpected bytes after the value',
     "!schema 1: a: read 4 bytes: only 0 remain",
   ]);
   const json = schemaOf(`{"properties":{"a":{"type":"string"}}}`, "JSON");
@@ -181,7 +181,7 @@ Deno.test("the reader may say what keys and values are", async () => {
     (await show([Uint8Array.of(...bytes)], { readAs: { value } }))[0];
   assert.equal(await read("long", 0, 0, 0, 0, 1, 3, 0x66, 0x40), "17000000");
   assert.equal(await read("long", 0x7f, ...new Array(7).fill(0xff)), "9223372036854775807");
-  assert.equal(await read("long", 1), "!1 bytes are no long; wanted 8 bytes");
+  assert.equal(await read("long", 1), "!1 bytes are not a valid long; expected 8 bytes");
   assert.equal(await read("int", 0xff, 0xff, 0xff, 0xfe), "-2");
   assert.equal(await read("double", 0x3f, 0xf8, 0, 0, 0, 0, 0, 0), "1.5");
   assert.equal(await read("uuid", ...new Array(16).fill(1)), `"${GUID}"`);

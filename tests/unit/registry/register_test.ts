@@ -109,7 +109,7 @@ Deno.test("registry: an id never comes to mean a schema with other referenced ty
   assert.deepEqual(await add("user", "@Base", { references }), [2, 2], "a soft delete keeps the id");
   await remove("user", false);
   await remove("base", false);
-  await refused(42206, remove("base", true), /softly deleted schema refers to version 1 of subject 'base'/);
+  await refused(42206, remove("base", true), /soft-deleted schema refers to version 1 of subject 'base'/);
   await refused(42206, registry.change((basis) => deleteVersion("base", 1, basis, true)));
   await remove("user", true);
   await remove("base", true);
@@ -135,7 +135,7 @@ Deno.test("registry: a circle of references is refused", async () => {
   await refused(
     42201,
     add("c", "@A", { id: 4, version: 1, references: [{ name: "A", subject: "a", version: 1 }] }),
-    /circle/,
+    /circular reference/,
   );
 });
 

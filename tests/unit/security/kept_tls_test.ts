@@ -33,6 +33,6 @@ Deno.test("a certificate that expires soon, or has, is named once a day", async 
   nowMs += 11 * 86_400_000;
   look();
   look();
-  assert.deepEqual(said.slice(1), ["a certificate has expired: nobody trusts it any more"]);
+  assert.deepEqual(said.slice(1), ["a certificate has expired; peers will reject it"]);
   kept.close();
 });

@@ -32,7 +32,7 @@ Deno.test("a handshake that never ends is cut off after its time, with the reaso
   const { stream, secured, timers, ring, armed } = half();
   const shaking = shakeHands(stream, secured.promise, { timers, name: null });
   ring();
-  await assert.rejects(shaking, { code: "tls", message: /not complete after 60 s/ });
+  await assert.rejects(shaking, { code: "tls", message: /timed out after 60 s/ });
   assert.equal(armed(), 0);
 });
 

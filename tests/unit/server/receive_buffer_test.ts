@@ -16,8 +16,8 @@ function refusalOf(...bytes: readonly number[]): string {
 
 Deno.test("a client that speaks another protocol is told from one that sends nonsense", () => {
   const text = (word: string) => [...new TextEncoder().encode(word)];
-  assert.match(refusalOf(0x16, 0x03, 0x01, 0x02, 0x00), /: the client speaks TLS$/);
-  assert.match(refusalOf(...text("GET / HTTP/1.1\r\n")), /: the client speaks HTTP$/);
-  assert.match(refusalOf(...text("hello")), /length 1751477356 is not within \d+ to 100000 bytes$/);
+  assert.match(refusalOf(0x16, 0x03, 0x01, 0x02, 0x00), /: the client uses TLS$/);
+  assert.match(refusalOf(...text("GET / HTTP/1.1\r\n")), /: the client uses HTTP$/);
+  assert.match(refusalOf(...text("hello")), /invalid length 1751477356; expected \d+ to 100000 bytes$/);
   assert.equal(refusalOf(0, 0, 0, 20, 1), "");
 });

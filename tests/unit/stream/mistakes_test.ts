@@ -19,7 +19,7 @@ Deno.test("an object with a key and a value, as in Kafka Streams, is not taken f
   await run.give("in", "a", 1);
   assert.deepEqual(run.written("out"), []);
   const refusals = ["map", "flatMap", "groupBy", "mapAsync"].map((operator) =>
-    `${operator}: its function returned no pair; wanted [key, value]`
+    `${operator}: its function did not return a pair; expected [key, value]`
   );
   assert.deepEqual(run.reasons().sort(), refusals.sort());
 });
@@ -30,22 +30,22 @@ Deno.test("options and functions that would be without effect are refused when t
   await refused(() => {
     const keyOf = ({ customer }: { readonly customer: string }) => customer;
     orders().join(untyped(table("customers")), keyOf, () => 1);
-  }, /by its own keys; wanted a globalTable, or selectKey/);
+  }, /only on its own key; use a globalTable, or selectKey/);
   await refused(() => void orders().join(stream("payments"), () => 1, untyped({})), /^UsageError: within: /);
   await refused(() => {
     orders().groupByKey().aggregate(untyped(0), (count: number) => count + 1);
-  }, /aggregate: wanted a function .* \(\) => 0/);
+  }, /aggregate: expected a function .* \(\) => 0/);
   await refused(() => {
     orders().groupByKey().window("5m", { emit: untyped("final") });
-  }, /emit: "final" .* onUpdate or onClose/);
+  }, /emit: unknown value "final".* onUpdate or onClose/);
   await refused(() => {
     orders().process((context) => {
       context.schedule("10s", untyped(() => {}), untyped(undefined));
       return () => {};
     });
-  }, /schedule: wanted "stream" or "wall"/);
+  }, /schedule: expected the clock, "stream" or "wall"/);
   await refused(
     () => void orders().process(untyped(() => {})),
-    /process: .* return the function for the records/,
+    /process: .*, and must return the function that handles records/,
   );
 });

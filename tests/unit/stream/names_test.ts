@@ -71,13 +71,13 @@ Deno.test("two stores or repartition topics with one name are refused, which wou
   await refused(() => {
     orders().groupByKey().count({ store: "mine" });
     stream("payments").groupByKey().count({ store: "mine" });
-  }, /two stores called "mine"/);
+  }, /two stores named "mine"/);
   await refused(() => {
     globalTable("users", { store: "mine" });
     orders().groupByKey().count({ store: "mine" });
-  }, /two stores called "mine"/);
+  }, /two stores named "mine"/);
   await refused(() => {
     orders().repartition({ name: "again" });
     orders().repartition({ name: "again" });
-  }, /two repartition topics called "again"/);
+  }, /two repartition topics named "again"/);
 });

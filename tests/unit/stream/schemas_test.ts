@@ -185,7 +185,7 @@ Deno.test("records fail with the reason when a schema is missing or does not fit
   await run.give("in", "d", null);
   assert.deepEqual(run.read("out"), [["c", 'out-value {"name":"x"}']]);
   const noSubject =
-    '"x-value" has no schema to write with; "sluice schema register x-value FILE" gives it one';
+    '"x-value" has no schema to write with; register one with "sluice schema register x-value FILE"';
   assert.deepEqual(
     run.reasons.sort(),
     [
@@ -193,10 +193,10 @@ Deno.test("records fail with the reason when a schema is missing or does not fit
       noSubject,
       "Cannot read properties of null (reading 'customer')",
       "Cannot read properties of null (reading 'total')",
-      "the registry has no schema 9, which the value names",
-      'the value does not fit the schema of "out-value": ' +
-      'the value is {"customer":"x","total":1}, but must have the field "name"',
-      "the value names no schema of the registry",
+      "the registry has no schema 9, which the value refers to",
+      'the value does not match the schema of "out-value": the value is {"customer":"x","total":1}, ' +
+      'but must have the field "name"',
+      "the value has no schema id",
     ].sort(),
   );
 });

@@ -10,14 +10,14 @@ Deno.test("a number where a program promised text is refused, and what is writte
   const run = await tolerantRun(() => stream<string>("in").to("out", { value: "text" }));
   await run.give("in", "a", 5);
   await run.give("in", "b", "text");
-  assert.deepEqual(run.reasons(), ['"5" is no text']);
+  assert.deepEqual(run.reasons(), ['"5" is not a valid text']);
   assert.deepEqual(run.written("out"), ["b text"]);
 });
 
 Deno.test("errors quote the beginning of a long value", async () => {
   const run = await tolerantRun(() => stream<number>("in").to("out", { value: "int" }));
   await run.give("in", "a", "x".repeat(1_000_000));
-  assert.deepEqual(run.reasons(), [`"${"x".repeat(40)}…" is no int`]);
+  assert.deepEqual(run.reasons(), [`"${"x".repeat(40)}…" is not a valid int`]);
 });
 
 Deno.test("text is written and read as JSON has it, whatever is in it", () => {

@@ -99,7 +99,7 @@ Deno.test("a store names itself when its changelog has rows of another type", as
   assert.throws(() => task.restore("counts", record("a", "1")), {
     name: "UsageError",
     message:
-      /^store "counts" has rows of another program: 1 bytes are no long; wanted 8; give the store another name/,
+      /^store "counts" has rows of another program: 1 bytes are not a valid long; expected 8; rename the store to start/,
   });
 });
 

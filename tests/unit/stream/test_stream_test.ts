@@ -61,8 +61,8 @@ Deno.test("sluice stream test prints what a program writes, and names the lines 
     'spent 1 {"key":"bob","start":0,"end":300000} 7',
   ]);
   assert.match(result.stderr, /line 2: .*JSON/);
-  assert.match(result.stderr, /line 3: the program does not read "others"; wanted orders/);
-  assert.match(result.stderr, /line 5: wanted an object such as/);
+  assert.match(result.stderr, /line 3: the program does not read "others"; expected orders/);
+  assert.match(result.stderr, /line 5: expected an object such as/);
 });
 
 Deno.test("a program that throws while it is loaded is told the line, also in a file called main.ts", async () => {

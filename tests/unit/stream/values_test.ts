@@ -44,7 +44,7 @@ Deno.test("a sink writes the nearest JSON, and refuses what has none", () => {
     jsonOf(value),
     '{"set":[1],"map":{"a":1180591620717411303424},"at":"1970-01-01T00:00:00.000Z","bytes":"AA=="}',
   );
-  assert.throws(() => jsonOf({ min: Infinity }), /Infinity has no form in JSON/);
+  assert.throws(() => jsonOf({ min: Infinity }), /Infinity cannot be represented in JSON/);
 });
 
 Deno.test("an aggregate keeps a set, and a date passes a repartition topic", async () => {

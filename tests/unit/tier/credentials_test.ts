@@ -77,7 +77,7 @@ Deno.test("s3: a source that does not answer keeps nobody waiting long", async (
   const found = now();
   await until(() => source.asked === 1, "the request");
   time.advance(30_000);
-  await assert.rejects(found, /no answer within 30000 ms/);
+  await assert.rejects(found, /no response within 30000 ms/);
 });
 
 Deno.test("s3: a profile is asked again when its file changes, or when the bucket says that it has expired", async () => {
@@ -97,7 +97,7 @@ Deno.test("s3: a profile that cannot be used is an error, and no other source is
   const unusable = [
     [{ configFile: fileWith(keys), profile: "other" }, /profile "other" has no credentials in .*config$/],
     [{ configFile: fileWith([...keys].join("\0")) }, /config is not UTF-8/],
-    [{ configFile: fileWith(keys.replaceAll("\n", "\r")) }, /only carriage returns/],
+    [{ configFile: fileWith(keys.replaceAll("\n", "\r")) }, /has CR line endings/],
     [{ configFile: temporaryDirectory() }, /^StoreError: credentials for remote storage: /],
     [{ configFile: fileWith(ofInstance) }, /instance metadata is disabled/],
   ] as const;
@@ -131,7 +131,7 @@ Deno.test("s3: the endpoint and the region of a profile count where no config ha
   await put("set", `services = own\n[services own]\ns3 =\n  ${url}`);
   await assert.rejects(
     put(null, `${url}/path`),
-    /endpoint_url of the profile "default": is ".*path", wanted/,
+    /endpoint_url of the profile "default": invalid URL ".*path", expected/,
   );
   assert.deepEqual([...bucket.signers], ["a auto", "a set"]);
 });
@@ -158,6 +158,6 @@ Deno.test("s3: Amazon's variables say where credentials are, and a path means th
   );
   await assert.rejects(
     configIn({ AWS_CONTAINER_CREDENTIALS_FULL_URI: "http://127.0.0.1.example/x" }),
-    /remote\.storage\.container\.credentials\.url: .*wanted https:\/\/HOST\/PATH/,
+    /remote\.storage\.container\.credentials\.url: .*expected https:\/\/HOST\/PATH/,
   );
 });

@@ -43,7 +43,7 @@ for (const suffixes of [[INDEXES], [MANIFEST], [INDEXES, MANIFEST]]) {
       await work(tier);
       await sweep(tier);
       assert.deepEqual([...objects.keys()].sort(), before);
-      assert.equal(lines.filter((line) => line.startsWith("built the indexes")).length, 1);
+      assert.equal(lines.filter((line) => line.startsWith("rebuilt the indexes")).length, 1);
       const next = leader();
       await work(next);
       assert.deepEqual([next.startOffset, next.sample.failure], [0, null]);
@@ -73,7 +73,7 @@ Deno.test("tier: indexes and manifests that are cut short or overwritten are bui
     assert.equal(typeof found === "object" && found?.offset, 10);
     await work(tier);
     assert.equal(
-      lines.filter((line) => line.startsWith("built the indexes")).length,
+      lines.filter((line) => line.startsWith("rebuilt the indexes")).length,
       1,
       `${suffix} ${damage}`,
     );
@@ -182,7 +182,7 @@ Deno.test("tier: a partition whose whole folder is gone begins later, and says s
   const { objects, leader } = await storedPartition();
   objects.clear();
   const tier = leader();
-  await assert.rejects(work(tier), /nothing from 0 to 40 is listed yet/);
+  await assert.rejects(work(tier), /no segment from offset 0 to 40 is listed yet/);
   time.advance(TIER_TIMES.listingMs);
   await work(tier);
   assert.equal(tier.startOffset, 40);

@@ -100,7 +100,7 @@ Deno.test("s3: a body that is cut is asked for again, and too much of one is ref
   const endless = () =>
     new Response(new ReadableStream({ pull: (stream) => stream.enqueue(new Uint8Array(50_000)) }));
   const { store, asked } = bucketOf(endless);
-  await assert.rejects(store.get("a", { position: 0, byteLength: 100_000 }), /more than 100000 bytes/);
+  await assert.rejects(store.get("a", { position: 0, byteLength: 100_000 }), /exceeds 100000 bytes/);
   assert.equal(asked.length, 1);
 });
 
@@ -110,7 +110,7 @@ Deno.test("s3: another range than the one asked for is an error, also when it is
   assert.equal(textOf(await right.store.get("a", range)), "4567");
   assert.equal(right.asked[0]!.headers.get("range"), "bytes=4-7");
   for (const wrong of [content("0123", { "content-range": "bytes 0-3/10" }, 206), content("0123")]) {
-    await assert.rejects(bucketOf(wrong).store.get("a", range), /wanted 4-7/);
+    await assert.rejects(bucketOf(wrong).store.get("a", range), /expected 4-7/);
   }
 });
 
@@ -144,9 +144,12 @@ Deno.test("s3: a listing has all its pages, and half of one is an error", async 
   for (const answers of halves) {
     await assert.rejects(
       bucketOf(...answers).store.list("t/"),
-      /the answer is no listing, or does not go on/,
+      /the response is not a listing, or has no valid continuation token/,
     );
-    await assert.rejects(bucketOf(...answers).store.folders(), /the answer is no listing, or does not go on/);
+    await assert.rejects(
+      bucketOf(...answers).store.folders(),
+      /the response is not a listing, or has no valid continuation token/,
+    );
   }
 });
 
@@ -203,12 +206,12 @@ Deno.test("s3: an upload that may not be aborted is logged, and the objects besi
   );
   await store.removeFolder("t/");
   assert.equal(asked.filter(({ method }) => method === "DELETE").length, 2);
-  assert.match(warnings.join(), /^could not abort unfinished uploads/);
+  assert.match(warnings.join(), /^failed to abort unfinished uploads/);
 });
 
 Deno.test("s3: the page of a proxy with status 200 is no stored object, nor a stored part", async () => {
   const login = content("<html>Sign in to this network</html>");
-  await assert.rejects(bucketOf(login).store.put("a", contentOf(new Uint8Array(1))), /without an ETag/);
+  await assert.rejects(bucketOf(login).store.put("a", contentOf(new Uint8Array(1))), /response has no ETag/);
   const { store } = bucketOf(content("<UploadId>1</UploadId>"), login);
   await assert.rejects(store.put("a", contentOf(new Uint8Array(9 * 1024 * 1024))), /part 1 has no ETag/);
 });

@@ -21,7 +21,7 @@ const kraftMessages: Partial<Record<ControlRecordType, Message>> = {
 /** Reads a control record. Throws {@link DecodeError}. */
 export function decodeControl(key: Uint8Array | null, value: Uint8Array | null): Decoded {
   const { type } = readControlKey(key);
-  if (type === undefined) throw new DecodeError("its type is unknown");
+  if (type === undefined) throw new DecodeError("unknown type");
   if (value === null) throw new DecodeError("its value is null");
   const message = kraftMessages[type];
   if (message === undefined) {
@@ -29,6 +29,8 @@ export function decodeControl(key: Uint8Array | null, value: Uint8Array | null):
     return { type, version, value: data };
   }
   const version = new ByteReader(value).readInt16();
-  if (!inRange(version, message.versions)) throw new DecodeError(`${message.name} has no version ${version}`);
+  if (!inRange(version, message.versions)) {
+    throw new DecodeError(`unknown ${message.name} version ${version}`);
+  }
   return { type, version, value: codecOf(message, version).decode(new ByteReader(value)) };
 }

@@ -33,7 +33,7 @@ export function decodeCoordinatorRecord(
   const reader = new ByteReader(key);
   const number = reader.readInt16();
   const kind = kinds[number];
-  if (kind === undefined) throw new DecodeError(`type ${number} of its key is unknown`);
+  if (kind === undefined) throw new DecodeError(`unknown key type ${number}`);
   const [keyMessage, valueMessage] = kind;
   const type = keyMessage.name.replace(/Key$/, "");
   // The prefix of a key is the record type; each key has one layout.
@@ -51,12 +51,16 @@ export function decodeVersioned(
 ): { readonly version: number; readonly data: Record<string, unknown> } {
   const reader = new ByteReader(bytes);
   const version = reader.readInt16();
-  if (!inRange(version, message.versions)) throw new DecodeError(`${message.name} has no version ${version}`);
+  if (!inRange(version, message.versions)) {
+    throw new DecodeError(`unknown ${message.name} version ${version}`);
+  }
   const data = codecOf(message, version).decode(reader) as Record<string, unknown>;
   checkEnd(reader, message.name);
   return { version, data };
 }
 
 function checkEnd(reader: ByteReader, name: string): void {
-  if (reader.remaining > 0) throw new DecodeError(`${name} has ${reader.remaining} bytes too many`);
+  if (reader.remaining > 0) {
+    throw new DecodeError(`${name} has ${reader.remaining} unexpected trailing bytes`);
+  }
 }

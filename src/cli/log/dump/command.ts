@@ -17,19 +17,19 @@ import {
 const flags = {
   files: someArguments(
     string({ metavar: "FILE" }),
-    message`Wanted at least one file, such as DIR/orders-0/00000000000000000000.log.`,
+    message`Expected at least one file, such as DIR/orders-0/00000000000000000000.log.`,
   ),
-  batches: toggle("--batches", message`Only the headers of batches, not the records in them.`),
+  batches: toggle("--batches", message`Print only the batch headers, not the records.`),
   from: withDefault(
     option("--from", integer({ metavar: "OFFSET", min: 0 }), {
-      description: message`Leave out the records before this offset.`,
+      description: message`Skip the records before this offset.`,
     }),
     0,
   ),
   decode: withDefault(
     option("--decode", choice(decodings, { metavar: "TOPIC" }), {
       description:
-        message`What the records mean: those of __consumer_offsets, __transaction_state, __cluster_metadata or __share_group_state. With auto, the name of the directory says so.`,
+        message`Decode the records as those of __consumer_offsets, __transaction_state, __cluster_metadata or __share_group_state. With auto, the directory name decides.`,
     }),
     "auto" as const,
   ),
@@ -42,7 +42,7 @@ export const dumpCommand = defineCommand({
   options: flags,
   sharedOptions: rawOutputFlags,
   description:
-    message`Prints what is in files of a data directory of Sluice or Apache Kafka: segments, indexes, producer snapshots, metadata snapshots, checkpoints and the other small files. No broker is needed, and one that runs is not disturbed. Exits with 1 when a file is damaged, after all that is sound.`,
+    message`Prints the contents of files in a data directory of Sluice or Apache Kafka: segments, indexes, producer snapshots, metadata snapshots, checkpoints and the other small files. No broker is needed, and a running broker is not affected. If a file is damaged, prints its valid parts and exits with 1.`,
   examples: [
     ["sluice log dump sluice-data/orders-0/*.log", "The records of a partition"],
     ["sluice log dump --batches sluice-data/orders-0/*.log", "Only its batches"],

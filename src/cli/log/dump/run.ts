@@ -25,8 +25,8 @@ function toDump(path: string, { process }: CliContext): KnownFile {
   const file = knownFile(path);
   if (file === null) {
     throw new UsageError(
-      `"${path}" is not named like a file of a data directory; wanted one such as ` +
-        `orders-0/00000000000000000000.log, .index, .timeindex, .snapshot, or a checkpoint`,
+      `unknown file type "${path}"; expected a file such as orders-0/00000000000000000000.log, .index, ` +
+        ".timeindex, .snapshot, or a checkpoint",
     );
   }
   if (file.partition !== null || path.includes("/")) return file;

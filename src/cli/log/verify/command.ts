@@ -21,11 +21,11 @@ export const verifyCommand = defineCommand({
   section: { title: "Remote storage", options: storeFlags },
   sharedOptions: rawOutputFlags,
   description:
-    message`Checks a data directory of Sluice or Apache Kafka, or one partition in it: the checksum of every batch, that offsets ascend and none that was promised is missing, that indexes lead to where they say, and the snapshots, checkpoints and small files. The same for remote storage, by its URL. Nothing is changed. Exits with 1 when something is damaged, and prints what.`,
+    message`Checks a data directory of Sluice or Apache Kafka, or one partition in it: the checksum of every batch, that offsets increase and no committed offset is missing, that index entries are correct, and the snapshots, checkpoints and small files. Also checks remote storage, given its URL. Nothing is changed. Prints any damage and then exits with 1.`,
   examples: [
-    ["sluice log verify /var/lib/sluice", "Everything that a broker has"],
+    ["sluice log verify /var/lib/sluice", "All data of a broker"],
     ["sluice log verify --deep /var/lib/sluice/orders-0", "One partition, every record"],
-    ["sluice log verify s3://archive/kafka", "What was copied to remote storage"],
+    ["sluice log verify s3://archive/kafka", "The segments in remote storage"],
   ],
   run: async (options, context) => await (await import("./run.ts")).runVerify(options, context),
 });

@@ -14,7 +14,7 @@ export async function runVerify(options: VerifyCommandOptions, context: CliConte
     return await (await import("./store.ts")).verifyStoreAt(options, context);
   }
   if (options.config !== undefined || options.set.length > 0) {
-    throw new UsageError("--config and --set are for remote storage, such as s3://BUCKET/PREFIX");
+    throw new UsageError("--config and --set apply only to remote storage, such as s3://BUCKET/PREFIX");
   }
   const { disk } = context.platform;
   const directory = options.directory.replace(/(?<=.)\/+$/, "");
@@ -31,16 +31,16 @@ async function verifyOne(options: VerifyCommandOptions, context: CliContext): Pr
   const { directory, deep } = options;
   const plan = planVerification(disk, directory);
   if (plan === null) {
-    const hint = disk.exists(`${directory}/clusters`) ? "; remote storage is named file:///FOLDER" : "";
+    const hint = disk.exists(`${directory}/clusters`) ? "; for remote storage, use file:///FOLDER" : "";
     throw new UsageError(
-      `"${directory}" is no data directory: it has neither partitions nor meta.properties${hint}`,
+      `"${directory}" is not a data directory: it has neither partitions nor meta.properties${hint}`,
     );
   }
   const isLive = isInUse(disk, plan);
   if (isLive) {
     await say(
       context,
-      `a broker is using ${plan.dataDirectory}: what it writes meanwhile is not looked at\n`,
+      `a broker is using ${plan.dataDirectory}: data written during the check is not verified\n`,
     );
   }
   const sleep = (ms: number) => timers.sleep(ms);

@@ -12,7 +12,7 @@ export async function verifyStoreAt(options: VerifyCommandOptions, context: CliC
   const store = await openStoreAt(url, options, context);
   const partitions = await planStore(store);
   if (partitions === null) {
-    throw new UsageError(`"${url}" is no remote storage of a cluster: it has no segments`);
+    throw new UsageError(`"${url}" is not the remote storage of a cluster: it has no segments`);
   }
   return await reportOn(options, context, {
     partitions: partitions.length,

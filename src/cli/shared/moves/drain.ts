@@ -58,7 +58,7 @@ function stuckText(node: number, stuck: readonly BalancePartition[], isOnly: boo
     `no other broker can take the replica of ${first}${more} from broker ${node}`,
     isOnly
       ? "Add a broker first."
-      : "Add a broker first, or let them have one replica less: --fewer-replicas.",
+      : "Add a broker first, or reduce the replication factor with --fewer-replicas.",
   ];
 }
 
@@ -91,15 +91,17 @@ export async function drain(cluster: Cluster, options: DrainOptions, context: Cl
     }
     if (code !== ExitCode.DONE) return code;
   }
-  throw new CommandError(`replicas come back to broker ${options.node} as fast as they are moved away`);
+  throw new CommandError(
+    `new replicas are assigned to broker ${options.node} as fast as they are moved away`,
+  );
 }
 
 /** The flags that drain and remove share. */
 export const drainFlags = {
-  node: argument(integer({ metavar: "NODE", min: 0 }), { description: message`The number of the broker.` }),
+  node: argument(integer({ metavar: "NODE", min: 0 }), { description: message`The broker id.` }),
   fewerReplicas: toggle(
     "--fewer-replicas",
-    message`Give a partition one replica less when no other broker can take it.`,
+    message`Reduce the replication factor of a partition if no other broker can take its replica.`,
   ),
   throttle: moveFlags.throttle,
 };

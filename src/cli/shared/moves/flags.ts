@@ -8,13 +8,13 @@ import { message, option, optional, toggle, valueOf } from "../../options.ts";
 export function parseRate(text: string): number {
   const bytes = /^\d{1,15}$/.test(text) ? Number(text) : parseSize(text.replace(/\/s$/, ""));
   if (bytes !== null && bytes > 0) return bytes;
-  throw new UsageError(`"${text}" is not a rate; wanted bytes a second, such as 50MiB`);
+  throw new UsageError(`invalid rate "${text}"; expected bytes per second, such as 50MiB`);
 }
 
 export const moveFlags = {
   throttle: optional(option("--throttle", valueOf("RATE", parseRate), {
     description:
-      message`How much each broker may copy in a second, such as 10MiB; never more than its rebalance.throttle.bytes.per.second.`,
+      message`Bytes per second that each broker may copy, such as 10MiB; capped by its rebalance.throttle.bytes.per.second.`,
   })),
-  wait: toggle("--wait", message`Wait until the moves are done, and show how far they are.`),
+  wait: toggle("--wait", message`Wait for the moves to finish, and show their progress.`),
 };

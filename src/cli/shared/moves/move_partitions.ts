@@ -90,7 +90,7 @@ export async function endThrottle(cluster: Cluster): Promise<void> {
 }
 
 const RESUME =
-  `"sluice cluster reassign --wait" waits for them again and takes the throttle away at the end.\n`;
+  'Run "sluice cluster reassign --wait" to keep waiting and to remove the throttle afterwards.\n';
 
 /** The moves that are not done, and how far they are. */
 async function openMoves(
@@ -117,6 +117,6 @@ export function checkBrokers(ids: Iterable<number>, known: ReadonlySet<number>):
   for (const id of ids) {
     if (known.has(id)) continue;
     const there = [...known].sort((a, b) => a - b).join(", ");
-    throw new CommandError(`there is no broker ${id}; the cluster has ${there}`);
+    throw new CommandError(`unknown broker ${id}; the cluster has ${there}`);
   }
 }

@@ -28,12 +28,12 @@ export function parseReplicasWanted(text: string): ReplicasWanted {
   const match = /^([^:=\s]+):(\d{1,9})(?:=(\d+(?:,\d+)*))?$/.exec(text);
   if (match === null) {
     throw new UsageError(
-      `"${text}" is not a partition; wanted TOPIC:PARTITION=ID,..., such as orders:0=1,2,3`,
+      `invalid partition "${text}"; expected TOPIC:PARTITION=ID,..., such as orders:0=1,2,3`,
     );
   }
   const replicas = match[3]?.split(",").map(Number) ?? null;
   if (replicas !== null && new Set(replicas).size < replicas.length) {
-    throw new UsageError(`"${text}" names a broker twice; a broker has one replica of a partition`);
+    throw new UsageError(`duplicate broker in "${text}"; a broker can hold only one replica of a partition`);
   }
   return { topic: match[1]!, partition: Number(match[2]), replicas };
 }
@@ -58,23 +58,23 @@ export function parsePlan(text: string, name: string): PlannedReplicas[] {
     throw wrong(`not JSON: ${(error as Error).message}`);
   }
   const { version = 1, partitions } = (plan ?? {}) as { version?: unknown; partitions?: unknown };
-  if (version !== 1) throw wrong(`version is ${JSON.stringify(version)}; wanted 1`);
-  if (!Array.isArray(partitions)) throw wrong(`wanted {"version": 1, "partitions": [...]}`);
+  if (version !== 1) throw wrong(`unsupported version ${JSON.stringify(version)}; expected 1`);
+  if (!Array.isArray(partitions)) throw wrong('expected {"version": 1, "partitions": [...]}');
   return partitions.map((one: Record<string, unknown> | null) => {
     const { topic, partition, replicas, log_dirs: paths } = one ?? {};
     const isId = (id: unknown) => Number.isInteger(id) && (id as number) >= 0;
     if (typeof topic !== "string" || !isId(partition)) {
-      throw wrong(`${JSON.stringify(one)} is not a partition; wanted "topic", "partition" and "replicas"`);
+      throw wrong(`invalid partition ${JSON.stringify(one)}; expected "topic", "partition" and "replicas"`);
     }
     if (!Array.isArray(replicas) || replicas.length === 0 || !replicas.every(isId)) {
-      throw wrong(`replicas of ${topic}-${partition} are ${JSON.stringify(replicas)}; wanted ids of brokers`);
+      throw wrong(`replicas of ${topic}-${partition} are ${JSON.stringify(replicas)}; expected broker ids`);
     }
     const place = { topic, partition: partition as number };
     const isPaths = Array.isArray(paths) && paths.length === replicas.length &&
       paths.every((path) => typeof path === "string");
     if (paths !== undefined && !isPaths) {
       throw wrong(
-        `log_dirs of ${topic}-${partition} are ${JSON.stringify(paths)}; wanted one for each replica`,
+        `log_dirs of ${topic}-${partition} are ${JSON.stringify(paths)}; expected one for each replica`,
       );
     }
     const directories = ((paths ?? []) as string[])
@@ -148,7 +148,7 @@ export async function printMoves(moves: readonly Move[], context: CliContext): P
 
 /** Tells a person what a plan would do. */
 export async function tellPlan(moves: readonly Move[], context: CliContext): Promise<void> {
-  await tell(context, "", `${summaryOfMoves(moves)}. Nothing was done: without --plan it is.`);
+  await tell(context, "", `${summaryOfMoves(moves)}. Nothing was changed; run without --plan to apply.`);
 }
 
 /** "12 partitions, 1.2 GiB to copy". */

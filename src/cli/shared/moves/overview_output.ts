@@ -30,23 +30,23 @@ export async function printOverview(overview: ClusterOverview, context: CliConte
   for (const { id } of removedNodes(overview)) {
     await print(
       context,
-      `${style.yellow(`node ${id} runs, but was taken out of the cluster`)}: ${returnHint(id)}\n`,
+      `${style.yellow(`node ${id} is running, but was removed from the cluster`)}: ${returnHint(id)}\n`,
     );
   }
   await print(context, `\n${totalsInWords(overview.totals, style)}\n`);
   await printMoves(overview.reassignments, context, style);
 }
 
-const NO_CONTROLLER = "no controller answers: nothing can change, and what is shown may be out of date";
+const NO_CONTROLLER = "no controller responds: changes are not possible, and this output may be out of date";
 
 /** Facts that are unknown, and directories that are lost. */
 function problemsOf({ quorum, brokers }: ClusterOverview): string[] {
   return [
     ...quorum === null ? [NO_CONTROLLER] : [],
     ...brokers.filter((one) => one.state !== "fenced" && one.sizeBytes === null)
-      .map(({ id }) => `broker ${id} does not answer`),
+      .map(({ id }) => `broker ${id} does not respond`),
     ...brokers.flatMap(({ id, lostDirectories }) =>
-      lostDirectories.map((path) => `broker ${id} has lost ${path}`)
+      lostDirectories.map((path) => `broker ${id} has an offline directory ${path}`)
     ),
   ];
 }
@@ -57,7 +57,7 @@ function removedNodes({ quorum }: ClusterOverview): readonly QuorumReplica[] {
 }
 
 function returnHint(id: number): string {
-  return `stop it, or let it in again with "sluice cluster remove ${id} --cancel"`;
+  return `stop it, or admit it again with "sluice cluster remove ${id} --cancel"`;
 }
 
 function heading({ clusterId, brokers, quorum }: ClusterOverview, style: Style): string {

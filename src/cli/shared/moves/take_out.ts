@@ -33,14 +33,12 @@ export async function takeOut(
   const isVoter = quorum.replicas.some((one) => one.isVoter && one.id === node);
   if (broker === undefined && !isVoter) {
     throw new CommandError(
-      `there is no node ${node}; the cluster has the brokers ${
-        brokers.map((one) => one.id).join(", ")
-      } and ` +
+      `unknown node ${node}; the cluster has the brokers ${brokers.map((one) => one.id).join(", ")} and ` +
         `the controllers ${quorum.replicas.filter((one) => one.isVoter).map((one) => one.id).join(", ")}`,
     );
   }
   if (broker !== undefined && brokers.length === 1) {
-    throw new CommandError(`broker ${node} is the only one: without it there would be no cluster`);
+    throw new CommandError(`cannot remove broker ${node}: it is the only broker`);
   }
   if (broker !== undefined) {
     const code = await empty(cluster, options, broker.isFenced, context);
@@ -52,15 +50,14 @@ export async function takeOut(
   const removed = await removeNode(cluster, node);
   if (removed.errorCode === ErrorCode.INVALID_REPLICA_ASSIGNMENT) {
     throw new CommandError([
-      `node ${node} got a replica while it was emptied: ${removed.errorMessage}`,
+      `node ${node} was assigned a new replica during the drain: ${removed.errorMessage}`,
       "Run the command again.",
     ]);
   }
   // Kafka forgets brokers only, and the answer to a first request that has removed it may have been lost.
   const isGone = removed.errorCode === ErrorCode.BROKER_ID_NOT_REGISTERED;
   if (!isGone) mustSucceed(`remove node ${node}`, removed);
-  const hint =
-    `It does not come back by itself, only after "sluice cluster remove ${node} --cancel" or with --join.`;
+  const hint = `It can rejoin only after "sluice cluster remove ${node} --cancel" or with --join.`;
   await tell(
     context,
     `node ${node} is no longer in the cluster`,
@@ -95,8 +92,8 @@ function lossText(node: number, lost: readonly string[]): string[] {
   const [first, ...others] = lost;
   const more = others.length === 0 ? "" : ` and ${counted(others.length, "other partition")}`;
   return [
-    `broker ${node} is down and alone has the records of ${first}${more}: they would be lost`,
-    "Start it again and try once more, or give them up with --yes.",
+    `broker ${node} is down and has the only copy of ${first}${more}: the records would be lost`,
+    "Start the broker and try again, or accept the loss with --yes.",
   ];
 }
 
@@ -106,10 +103,12 @@ export async function removeFromQuorum(cluster: Cluster, node: number): Promise<
   const voters = quorum.replicas.filter((one) => one.isVoter);
   const replica = voters.find((one) => one.id === node);
   if (replica === undefined) {
-    throw new CommandError(`node ${node} has no vote; wanted one of ${idsOf(quorum, (one) => one.isVoter)}`);
+    throw new CommandError(
+      `node ${node} is not a voter; expected one of ${idsOf(quorum, (one) => one.isVoter)}`,
+    );
   }
   if (voters.length === 1) {
-    throw new CommandError(`node ${node} is the only voter: without it there would be no controller`);
+    throw new CommandError(`cannot remove node ${node}: it is the only voter`);
   }
   await removeVoter(cluster, replica);
 }

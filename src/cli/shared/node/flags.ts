@@ -19,63 +19,63 @@ export const nodeFlags = {
     description: message`Read configs from a YAML file, or from one in Kafka's .properties format.`,
   })),
   set: multiple(option("--set", pair, {
-    description: message`Set a config by Kafka's name, such as log.segment.bytes=10MiB. May be repeated.`,
+    description: message`Set a config by its Kafka name, such as log.segment.bytes=10MiB. May be repeated.`,
   })),
   nodeId: optional(option("--node-id", integer({ metavar: "N", min: 0 }), {
-    description:
-      message`The number of this node, unique in its cluster (1, or with --join a free one, unless set).`,
+    description: message`The id of this node, unique in its cluster (default: 1, or a free id with --join).`,
   })),
   listen: optional(option("--listen", address, {
-    description: message`Where clients connect (127.0.0.1:9092 unless set). Port 0 takes a free one.`,
+    description:
+      message`The address to listen on for clients (default: 127.0.0.1:9092). Port 0 picks a free port.`,
   })),
   advertise: optional(option("--advertise", address, {
-    description: message`Where clients are told to connect; otherwise the address they connected to.`,
+    description: message`The address advertised to clients (default: the address that they connected to).`,
   })),
   tls: optional(option("--tls", string({ metavar: "FILE" }), {
     description:
-      message`Use TLS with clients and other nodes. The file has this node's key, its certificate and the authority that signs all others, as "sluice certificate" writes it.`,
+      message`Use TLS with clients and other nodes. The file contains this node's key, its certificate and the CA certificate, as "sluice certificate" writes it.`,
   })),
   users: optional(option("--users", string({ metavar: "FILE" }), {
     description:
-      message`Require a login from clients, other nodes and users of HTTP. The file has the first users of a new cluster, one NAME:PASSWORD a line; nodes log in as the first of them.`,
+      message`Require authentication from clients, other nodes and HTTP users. The file lists the initial users of a new cluster, one NAME:PASSWORD per line; nodes log in as the first user.`,
   })),
   controllerListen: optional(option("--controller-listen", address, {
     description:
-      message`Where the other nodes reach this node's controller (the host of --listen and a free port that is kept, unless set).`,
+      message`The address of this node's controller (default: the host of --listen and a free port, which is reused on restart).`,
   })),
   join: optional(option("--join", string({ metavar: "HOST:PORT,..." }), {
     description:
-      message`Join the cluster of a live node on the first start. That node names the cluster id, the controllers and a free node id.`,
+      message`On the first start, join the cluster of this running node. It provides the cluster id, the controllers and a free node id.`,
   })),
   controllers: optional(option("--controllers", string({ metavar: "ID@HOST:PORT,..." }), {
     description:
-      message`The controllers of a new cluster, the same list on every node; a node that is not among them is only a broker.`,
+      message`The controllers of a new cluster. Use the same list on every node; a node that is not listed is only a broker.`,
   })),
   dataDir: optional(option("--data-dir", string({ metavar: "DIR" }), {
-    description: message`Where the data is (./sluice-data unless set); made on first use.`,
+    description: message`The data directory (default: ./sluice-data); created on first use.`,
   })),
   ephemeral: toggle(
     "--ephemeral",
-    message`Keep the data in a temporary directory that is removed at the end.`,
+    message`Keep the data in a temporary directory that is deleted on exit.`,
   ),
   http: optional(option("--http", string({ metavar: "HOST:PORT|off" }), {
     description:
-      message`Where health, metrics, REST and the dashboard are (127.0.0.1:8080 unless set, or a free port when that is taken); off for none.`,
+      message`The address for health checks, metrics, REST and the dashboard (default: 127.0.0.1:8080, or a free port if that is in use); off disables HTTP.`,
   })),
   addScram: multiple(option("--add-scram", string({ metavar: "MECHANISM=[name=...,password=...]" }), {
     description:
-      message`A first user of a new cluster, in the form of Kafka's format step. Other users of this machine can see it: --users is safer.`,
+      message`An initial user of a new cluster, in the syntax of kafka-storage format. Other users of this machine can see it, so --users is safer.`,
   })),
   rack: optional(option("--rack", string({ metavar: "NAME" }), {
     description: message`The rack of this node; replicas are spread over racks.`,
   })),
   logLevel: optional(
     option("--log-level", choice(["trace", "debug", "info", "warning", "error"], { metavar: "LEVEL" }), {
-      description: message`The least severe messages on standard error (info unless set).`,
+      description: message`The minimum level of log messages on standard error (default: info).`,
     }),
   ),
   logFormat: optional(option("--log-format", choice(["text", "json"], { metavar: "FORMAT" }), {
-    description: message`The format of messages and of the line that says that it serves (text unless set).`,
+    description: message`The format of log messages and of the startup line (default: text).`,
   })),
 };
 
@@ -83,15 +83,15 @@ export const brokerFlags = {
   ...nodeFlags,
   cores: optional(option("--cores", string({ metavar: "N|all" }), {
     description:
-      message`How many brokers serve from this machine, such as one for each core: each has its own process, port and part of the data (1 unless set). Brokers that are too many move their data to the others first.`,
+      message`The number of brokers on this machine, such as one per core (default: 1). Each has its own process, port and part of the data. When you lower it, the extra brokers first move their data to the others.`,
   })),
   readOnlyFrom: optional(option("--read-only-from", string({ metavar: "URL" }), {
     description:
-      message`Let clients read what another cluster has in its remote storage, s3://BUCKET/PREFIX or file:///FOLDER, while that goes on writing. Without --data-dir the data is removed at the end.`,
+      message`Serve the remote storage of another running cluster, read-only: s3://BUCKET/PREFIX or file:///FOLDER. Without --data-dir the local data is deleted on exit.`,
   })),
   roles: optional(option("--roles", string({ metavar: "ROLE,..." }), {
     description:
-      message`What this node is: broker, controller or both (both unless set, or only a broker where there are controllers enough).`,
+      message`The roles of this node: broker, controller or both (default: both, or broker if the cluster has enough controllers).`,
   })),
 };
 

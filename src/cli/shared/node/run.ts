@@ -64,7 +64,7 @@ export async function runBroker(
   const stop = stopRequests(context, logger, { hasRestart: isSeveral, cleanUp: () => takeSteps(lastSteps) });
   process.onUncaught((error) => {
     const stack = error instanceof Error ? error.stack : undefined;
-    logger.error("stopping: an error that nobody handles", { error: messageOf(error), stack });
+    logger.error("stopping: unhandled error", { error: messageOf(error), stack });
     void output.flush().then(() => process.exit(ExitCode.FAILED));
   });
   const run: Run = {
@@ -121,7 +121,7 @@ export function stopRequests(
   const ask = (signal: string) => {
     if (askedMs !== null) {
       if (clock.monotonicMs() - askedMs < SAME_SIGNAL_MS) return;
-      logger.warn("a second signal ends the process at once", { signal });
+      logger.warn("received a second signal; exiting immediately", { signal });
       cleanUp();
       process.exit(ExitCode.INTERRUPTED);
     }

@@ -72,7 +72,7 @@ async function startNode(
   } catch (error) {
     if (error instanceof NetworkError && error.code === "address-in-use") {
       throw new CommandError(
-        `${error.message}; is another node running? --listen or --http takes another address`,
+        `${error.message}; is another node running? Set another address with --listen or --http`,
       );
     }
     throw error;
@@ -83,5 +83,5 @@ async function startNode(
 async function stoppedAtStart(stopped: Promise<string>, { platform }: CliContext): Promise<never> {
   const signal = await stopped;
   await platform.timers.sleep(START_GRACE_MS);
-  throw new CommandError(`${signal} came before the node had started`, ExitCode.INTERRUPTED);
+  throw new CommandError(`received ${signal} before the node had started`, ExitCode.INTERRUPTED);
 }

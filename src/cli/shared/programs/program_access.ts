@@ -69,7 +69,7 @@ export class ProgramAccess {
     }
     let renewMs: number | null = null;
     if (protocol.startsWith("SASL_")) {
-      if (deployedBy === null) throw new UsageError("it is not known who has deployed it; deploy it again");
+      if (deployedBy === null) throw new UsageError("the user who deployed it is unknown; deploy it again");
       const token = await this.#tokenOf(deployedBy);
       settings.set("sasl.mechanism", "SCRAM-SHA-256").set("sasl.jaas.config", token.jaas);
       renewMs = token.renewMs;
@@ -86,8 +86,8 @@ export class ProgramAccess {
     const found = [usual, ...listeners].find(({ protocol }) => protocol.startsWith("SASL_"));
     if (found !== undefined) return found;
     throw new UsageError(
-      "authorizer.class.name is set, and programs have the permissions of who deployed them; wanted a listener with " +
-        "SASL, where they can log in",
+      "authorizer.class.name is set, so programs run as the user who deployed them; they need a SASL " +
+        "listener to log in",
     );
   }
 
@@ -103,10 +103,12 @@ export class ProgramAccess {
       const { errorCode, tokenId, hmac, issueTimestampMs, expiryTimestampMs } = response;
       if (errorCode === ErrorCode.DELEGATION_TOKEN_AUTH_DISABLED) {
         throw new UsageError(
-          "programs log in with delegation tokens; wanted delegation.token.secret.key, the same on all nodes",
+          "programs log in with delegation tokens; set the same delegation.token.secret.key on all nodes",
         );
       }
-      if (errorCode !== ErrorCode.NONE) throw new BrokerError(`get a token of ${principal}`, errorCode);
+      if (errorCode !== ErrorCode.NONE) {
+        throw new BrokerError(`get a delegation token for ${principal}`, errorCode);
+      }
       const lifetimeMs = Number(expiryTimestampMs) - Number(issueTimestampMs);
       const token = {
         jaas: "org.apache.kafka.common.security.scram.ScramLoginModule required " +

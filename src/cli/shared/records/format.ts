@@ -69,8 +69,8 @@ function templateParts(template: string, nullMarker: Uint8Array): RecordPrinter[
     const printer = encoded ?? printers[name];
     if (printer === undefined) {
       throw new UsageError(
-        `--format: "%${name}" in "${template}" stands for nothing; ` +
-          `wanted %v, %k, %o, %p, %t, %h, %T or %%`,
+        `--format: unknown placeholder "%${name}" in "${template}"; expected %v, %k, %o, %p, %t, %h, %T ` +
+          "or %%",
       );
     }
     addText(text);

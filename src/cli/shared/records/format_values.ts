@@ -9,7 +9,7 @@ const OTHER_FORMATS = /^(avro|csv|protobuf|table|tsv|xml|ya?ml)$/i;
 
 function parseFormat(text: string): string {
   if (!OTHER_FORMATS.test(text)) return text;
-  throw new UsageError(`"${text}" is not a format; wanted json, raw, or a text with %v and the like`);
+  throw new UsageError(`invalid format "${text}"; expected json, raw, or a template such as %k=%v`);
 }
 
 export const template = valueOf("TEMPLATE", parseFormat);
@@ -28,8 +28,8 @@ function parseShort(text: string): Short {
   // A mistyped position would be printed for each record.
   if (!/^[a-z]{2,}$/i.test(text) || text === "json" || text === "raw") return { format: text };
   throw new UsageError(
-    `"${text}" is neither a format nor a position; wanted json, raw, a text with %v and the like, ` +
-      "start, end, an offset or -N",
+    `invalid format or position "${text}"; expected json, raw, a template such as %k=%v, start, end, an ` +
+      "offset or -N",
   );
 }
 

@@ -52,7 +52,7 @@ export function jsonRecord(
   // Pretty-printed JSON, or a list of records over many lines.
   if (/^\s*[[{]\s*$/.test(text)) {
     throw new UsageError(
-      `it is not JSON: "${text.trim()}" goes on; wanted one JSON object on each line, as jq -c writes it`,
+      `invalid JSON: "${text.trim()}" is incomplete; expected one JSON object per line, as jq -c writes it`,
     );
   }
   let parsed: unknown;
@@ -61,13 +61,13 @@ export function jsonRecord(
   } catch (error) {
     throw new UsageError(notJson(text, error));
   }
-  if (!isFields(parsed)) throw new UsageError(`wanted an object such as {"key":"a","value":"b"}`);
+  if (!isFields(parsed)) throw new UsageError('expected an object such as {"key":"a","value":"b"}');
   const fields = parsed;
   for (const name of Object.keys(fields)) {
-    if (!known.has(name)) throw new UsageError(`"${name}" is not a field of a record; wanted ${wanted()}`);
+    if (!known.has(name)) throw new UsageError(`unknown record field "${name}"; expected ${wanted()}`);
   }
   if (!("value" in fields) && !("valueBase64" in fields)) {
-    throw new UsageError(`wanted a "value"; null is a tombstone`);
+    throw new UsageError('missing "value"; use null for a tombstone');
   }
   const partition = wholeNumber(fields, "partition");
   const timestamp = timestampOf(fields["timestamp"]);
@@ -93,7 +93,7 @@ function jsonPartOf(fields: Readonly<Record<string, unknown>>, name: RecordPart)
   const decoded = fields[name === "key" ? "decodedKey" : "decodedValue"];
   if (decoded !== undefined) return new JsonPart(printExact(decoded));
   if (fields[`${name}Base64`] !== undefined) {
-    throw new UsageError(`"${name}Base64": wanted "${name}" as JSON for its schema`);
+    throw new UsageError(`"${name}Base64": expected "${name}" as JSON for its schema`);
   }
   const value = fields[name] ?? null;
   if (value === null) return null;
@@ -112,7 +112,7 @@ function bytesOf(fields: Readonly<Record<string, unknown>>, name: "key" | "value
 
 function base64Bytes(name: string, text: unknown): Uint8Array {
   const bytes = typeof text === "string" ? fromBase64(text) : null;
-  if (bytes === null) throw new UsageError(`"${name}": wanted base64 text`);
+  if (bytes === null) throw new UsageError(`"${name}": expected base64 text`);
   return bytes;
 }
 
@@ -120,14 +120,16 @@ function wholeNumber(fields: Readonly<Record<string, unknown>>, name: string): n
   const value = plainNumber(fields[name]);
   if (value === undefined || value === null) return undefined;
   if (typeof value === "number" && Number.isSafeInteger(value) && value >= 0) return value;
-  throw new UsageError(`"${name}": wanted a whole number from 0`);
+  throw new UsageError(`"${name}": expected a non-negative integer`);
 }
 
 function timestampOf(value: unknown): Long | undefined {
   if (value === undefined || value === null) return undefined;
   const ms = typeof value === "string" ? parseMoment(value) : longOf(value);
   if (ms !== null && ms >= NO_TIMESTAMP) return ms;
-  throw new UsageError(`"timestamp": wanted milliseconds since 1970 or a time such as 2026-01-31T12:00:00Z`);
+  throw new UsageError(
+    '"timestamp": expected milliseconds since 1970 or a time such as 2026-01-31T12:00:00Z',
+  );
 }
 
 /** Either an object, or a list of objects with key and value: a key may be there twice. */
@@ -137,12 +139,12 @@ function headersOf(value: unknown): Headers {
   if (isFields(value)) {
     return Object.entries(value).map(([key, text]) => headerOf({ key, value: text }));
   }
-  throw new UsageError(`"headers": wanted an object, or a list of objects with key and value`);
+  throw new UsageError('"headers": expected an object, or a list of objects with key and value');
 }
 
 function headerOf(value: unknown): Headers[number] {
   const fields = isFields(value) ? value : {};
   const key = fields["key"];
-  if (typeof key !== "string") throw new UsageError(`"headers": wanted a key that is text`);
+  if (typeof key !== "string") throw new UsageError('"headers": expected a string as key');
   return { key, value: bytesOf(fields, "value") };
 }

@@ -8,7 +8,7 @@ export const producerFlags = {
   acks: withDefault(
     option("--acks", choice(["all", "-1", "1", "0"], { metavar: "ACKS" }), {
       description:
-        message`How many replicas must have a record before it counts as stored: all, the leader (1) or none (0). With all, nothing is stored twice.`,
+        message`The acknowledgements required for a record: all in-sync replicas (all), the leader (1) or none (0). With all, retries create no duplicates.`,
     }),
     "all" as const,
   ),
@@ -29,7 +29,7 @@ export function producerOptions({ acks, compression }: ValuesOf<typeof producerF
 function parseRate(text: string): number {
   const rate = Number(/^(\d+(?:\.\d+)?)(?:\/s)?$/.exec(text)?.[1] ?? 0);
   if (rate > 0) return rate;
-  throw new UsageError(`"${text}" is not a rate; wanted records a second, such as 1000 or 0.5`);
+  throw new UsageError(`invalid rate "${text}"; expected records per second, such as 1000 or 0.5`);
 }
 
 export const recordRate = valueOf("N/s", parseRate);

@@ -17,7 +17,7 @@ export async function schemaOfFile(
   const reason = await schema.whyUnusable();
   if (reason === null) return { body, schema };
   throw new CommandError([
-    `the schema of ${file} cannot be used: ${reason}`,
-    `One that refers to others is registered with "sluice schema register" and named by its subject.`,
+    `invalid schema in ${file}: ${reason}`,
+    'If the schema has references, register it with "sluice schema register" and pass its subject.',
   ]);
 }

@@ -22,7 +22,7 @@ import { parseUrl } from "./registry_url.ts";
 export const registryFlags = {
   registry: optional(option("--registry", valueOf("URL", parseUrl), {
     description:
-      message`The schema registry. Otherwise that of SLUICE_REGISTRY, or the one that the nodes of the cluster have.`,
+      message`The URL of the schema registry. Default: SLUICE_REGISTRY, or the cluster's own registry.`,
   })),
   ...connectionFlags,
 };
@@ -66,15 +66,16 @@ function ownLogin(config: ClientConfig): { readonly user: string; readonly passw
   const text = config.get("basic.auth.user.info");
   if (text === null || config.get("basic.auth.credentials.source") === "SASL_INHERIT") return null;
   const at = text.indexOf(":");
-  if (at < 1) throw new UsageError("basic.auth.user.info: wanted NAME:PASSWORD");
+  if (at < 1) throw new UsageError("basic.auth.user.info: expected NAME:PASSWORD");
   return { user: text.slice(0, at), password: text.slice(at + 1) };
 }
 
 /** Each node of ours has the registry at its HTTP port. */
 async function registryOfCluster(options: ConnectionOptions, context: CliContext): Promise<string> {
   let reason = [
-    "no node of the cluster serves HTTP to other machines, and its schema registry is there",
-    `Nodes do with "sluice broker --http HOST:PORT". On a node's own machine, use --registry http://127.0.0.1:8080.`,
+    "the cluster's schema registry is not reachable: no node serves HTTP to other machines",
+    `Enable it with "sluice broker --http HOST:PORT". On a node's own machine, use --registry ` +
+    "http://127.0.0.1:8080.",
   ];
   try {
     const url = await withCluster(options, context, async (cluster) => {
@@ -89,9 +90,9 @@ async function registryOfCluster(options: ConnectionOptions, context: CliContext
   } catch (error) {
     const isRefused = error instanceof BrokerError && error.code === ErrorCode.CLUSTER_AUTHORIZATION_FAILED;
     if (!isRefused) throw error;
-    reason = ["this user may not see where the schema registry of the cluster is"];
+    reason = ["this user is not authorized to look up the address of the schema registry"];
   }
-  throw new CommandError([...reason, `"--registry URL" or SLUICE_REGISTRY names one.`]);
+  throw new CommandError([...reason, 'Set its address with "--registry URL" or SLUICE_REGISTRY.']);
 }
 
 async function httpOf(cluster: Cluster, id: number, broker: Address): Promise<string | null> {

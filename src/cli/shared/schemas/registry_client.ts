@@ -66,18 +66,18 @@ export class RegistryClient {
     if (status < 300 && answer !== undefined) return answer;
     const { message, error_code: code } = isFields(answer) ? answer : {};
     if (typeof message === "string") throw new RegistryRefusal(message, Number(code ?? status));
-    const hint = status === 401 ? `; "--user NAME" says who you are` : "";
+    const hint = status === 401 ? '; log in with "--user NAME"' : "";
     throw new RegistryRefusal(
-      `${url} answers with status ${status}, and not as a schema registry${hint}`,
+      `${url} responded with status ${status} and does not look like a schema registry${hint}`,
       status,
     );
   }
 
   async #send(url: string, init: RequestInit, credentials: HttpCredentials | null) {
     const { http, timers } = this.#platform;
-    if (http === undefined) throw new CommandError("there is no HTTP on this platform");
+    if (http === undefined) throw new CommandError("HTTP is not supported on this platform");
     const abort = new AbortController();
-    const timer = timers.after(ANSWER_MS, () => abort.abort(new Error(`no answer within ${ANSWER_MS} ms`)));
+    const timer = timers.after(ANSWER_MS, () => abort.abort(new Error(`no response within ${ANSWER_MS} ms`)));
     try {
       const request = new Request(url, { ...init, signal: abort.signal, redirect: "error" });
       const response = await http.fetch(request, credentials);

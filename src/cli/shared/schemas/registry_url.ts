@@ -7,11 +7,11 @@ export function parseUrl(text: string): string {
   const url = URL.canParse(text) ? new URL(text) : null;
   if (url === null || !/^https?:$/.test(url.protocol)) {
     throw new UsageError(
-      `"${text}" is not the address of a registry; wanted one such as http://127.0.0.1:8080`,
+      `invalid registry URL "${text}"; expected one such as http://127.0.0.1:8080`,
     );
   }
   if (url.username !== "" || url.password !== "") {
-    throw new UsageError("everybody on this machine can read a password in an address; wanted --user NAME");
+    throw new UsageError("a password in the URL is visible to all users of this machine; use --user NAME");
   }
   return url.origin + url.pathname.replace(/\/+$/, "");
 }

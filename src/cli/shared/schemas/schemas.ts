@@ -32,14 +32,14 @@ interface Reference {
 function parseReference(text: string): Reference {
   const [, name, subject, version] = /^([^=]+)=(.+):(\d{1,9})$/.exec(text) ?? [];
   if (name === undefined || subject === undefined) {
-    throw new UsageError(`"${text}" is not a reference; wanted NAME=SUBJECT:VERSION`);
+    throw new UsageError(`invalid reference "${text}"; expected NAME=SUBJECT:VERSION`);
   }
   return { name, subject, version: Number(version) };
 }
 
 export const subject = argument(string({ metavar: "SUBJECT" }));
 export const version = optional(option("--version", integer({ min: 1, metavar: "NUMBER" }), {
-  description: message`One version; the newest unless set.`,
+  description: message`The version (default: the latest).`,
 }));
 
 /** The path of a subject's versions. */
@@ -67,11 +67,11 @@ export const schemaFlags = {
   file: argument(string({ metavar: "FILE" })),
   type: optional(option("--type", choice(SCHEMA_TYPES, { metavar: "TYPE", caseInsensitive: true }), {
     description:
-      message`The type of the schema. Otherwise the file's name says it: .proto, .json, or Avro for all others.`,
+      message`The schema type. By default the file extension decides: .proto, .json, or Avro for all others.`,
   })),
   references: multiple(option("--reference", valueOf("NAME=SUBJECT:N", parseReference), {
     description:
-      message`A schema that this one refers to: the name that it uses for it, and its subject and version. May be repeated.`,
+      message`A referenced schema: the name used in this schema, and its subject and version. May be repeated.`,
   })),
 };
 
@@ -115,7 +115,7 @@ async function inputOf({ process }: CliContext): Promise<Uint8Array> {
   const chunk = new Uint8Array(CHUNK_BYTES);
   for (let count = await process.stdin.read(chunk); count > 0; count = await process.stdin.read(chunk)) {
     writer.writeRaw(chunk.subarray(0, count));
-    if (writer.length > MAX_BYTES) throw new UsageError(`a schema has at most ${MAX_BYTES} bytes; more came`);
+    if (writer.length > MAX_BYTES) throw new UsageError(`the schema exceeds the limit of ${MAX_BYTES} bytes`);
   }
   return writer.toBytes();
 }

@@ -5,7 +5,7 @@ const DESCRIPTIONS: readonly (readonly [end: string, description: string])[] = [
   ["ADDED_TO_OPEN_CONTENT_MODEL", "the writer schema allows anything, and the reader schema does not"],
   [
     "ADDED_NOT_COVERED_BY_PARTIALLY_OPEN_CONTENT_MODEL",
-    "the reader schema does not allow what the writer schema allows where it names nothing",
+    "the reader schema does not allow the additional properties or items that the writer schema allows",
   ],
   [
     "ADDED_TO_UNOPEN_CONTENT_MODEL",
@@ -14,14 +14,14 @@ const DESCRIPTIONS: readonly (readonly [end: string, description: string])[] = [
   ["REMOVED_FROM_CLOSED_CONTENT_MODEL", "the reader schema allows nothing, and the writer schema does"],
   [
     "REMOVED_NOT_COVERED_BY_PARTIALLY_OPEN_CONTENT_MODEL",
-    "the writer schema allows what the reader schema does not allow where it names nothing",
+    "the writer schema allows properties or items that the reader schema does not allow as additional ones",
   ],
   [
     "REQUIRED_ATTRIBUTE_ADDED",
     "the reader schema requires a property without a default, which the writer schema does not require",
   ],
   ["SUBSCHEMAS_CHANGED", "the reader schema does not allow all that the writer schema allows"],
-  ["TYPE_CHANGED", "the reader schema has another type than the writer schema"],
+  ["TYPE_CHANGED", "the reader schema has a different type than the writer schema"],
   ["TYPE_EXTENDED", "the reader schema has more conditions than the writer schema"],
   ["ARRAY_EXTENDED", "the reader schema has more names than the writer schema"],
   ["SUM_TYPE_NARROWED", "the reader schema has fewer alternatives than the writer schema"],
@@ -30,7 +30,7 @@ const DESCRIPTIONS: readonly (readonly [end: string, description: string])[] = [
   ["_INCREASED", "the reader schema has a larger value than the writer schema"],
   ["_EXPANDED", "the reader schema has a larger value than the writer schema"],
   ["_DECREASED", "the reader schema has a smaller value than the writer schema"],
-  ["_CHANGED", "the reader schema has something else than the writer schema"],
+  ["_CHANGED", "the reader schema has a different value than the writer schema"],
   ["", "the reader schema allows less than the writer schema"],
 ];
 

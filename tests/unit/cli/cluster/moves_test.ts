@@ -33,7 +33,7 @@ Deno.test("moves: a partition and where it is to be", () => {
   ) {
     assert.throws(() => parseReplicasWanted(wrong), UsageError, wrong);
   }
-  assert.throws(() => parseReplicasWanted("orders:0=1,2,1"), /names a broker twice/);
+  assert.throws(() => parseReplicasWanted("orders:0=1,2,1"), /duplicate broker in/);
   assert.throws(() => parsePartition("orders:0=1"), UsageError);
 });
 
@@ -64,17 +64,20 @@ Deno.test("moves: a plan of kafka-reassign-partitions, with the directories that
 Deno.test("moves: what is wrong with a plan is said with the file's name", () => {
   const cases = [
     ["nonsense", /^plan: not JSON/],
-    ["null", /wanted \{"version": 1, "partitions"/],
-    [`{"version":2,"partitions":[]}`, /version is 2; wanted 1/],
-    [`{"partitions":[{"topic":"a"}]}`, /\{"topic":"a"\} is not a partition/],
-    [`{"partitions":[{"topic":"a","partition":-1,"replicas":[1]}]}`, /is not a partition/],
-    [`{"partitions":[{"topic":"a","partition":0,"replicas":[]}]}`, /replicas of a-0 are \[\]; wanted ids/],
-    [`{"partitions":[{"topic":"a","partition":0,"replicas":["1"]}]}`, /wanted ids of brokers/],
+    ["null", /expected \{"version": 1, "partitions"/],
+    [`{"version":2,"partitions":[]}`, /unsupported version 2; expected 1/],
+    [`{"partitions":[{"topic":"a"}]}`, /invalid partition \{"topic":"a"\}/],
+    [`{"partitions":[{"topic":"a","partition":-1,"replicas":[1]}]}`, /invalid partition/],
+    [
+      `{"partitions":[{"topic":"a","partition":0,"replicas":[]}]}`,
+      /replicas of a-0 are \[\]; expected broker ids/,
+    ],
+    [`{"partitions":[{"topic":"a","partition":0,"replicas":["1"]}]}`, /expected broker ids/],
     [
       `{"partitions":[{"topic":"a","partition":0,"replicas":[1,2],"log_dirs":["/x"]}]}`,
       /log_dirs of a-0 are/,
     ],
-    [`{"partitions":[null]}`, /null is not a partition/],
+    [`{"partitions":[null]}`, /invalid partition null/],
   ] as const;
   for (const [text, wanted] of cases) {
     assert.throws(

@@ -38,5 +38,5 @@ Deno.test("doctor: the clock of every broker is compared, and one that does not 
   const { status, detail } = await clockOf([0, HOUR_MS, -HOUR_MS]);
   assert.equal(status, "wrong");
   assert.match(detail, /broker 2 is 3600 s ahead of .*broker 3 is 3600 s behind/);
-  assert.deepEqual(await clockOf([0, null]), { status: "note", detail: "nobody told the time of broker 2" });
+  assert.deepEqual(await clockOf([0, null]), { status: "note", detail: "cannot get the time of broker 2" });
 });

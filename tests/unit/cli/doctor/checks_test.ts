@@ -48,8 +48,8 @@ Deno.test("doctor: disks that are lost, slow, full or not told of are not well",
   const said = await disksWith([{}, lost, { isSlow: true }, { usableBytes: 5 }, { totalBytes: -1 }]);
   const wanted = [
     /^ok: /,
-    /^wrong: \/1 is lost/,
-    /^wrong: \/2 takes longer/,
+    /^wrong: \/1 is offline/,
+    /^wrong: \/2 is slow/,
     /^wrong: 5 B/,
     /^note: /,
     /^wrong: the broker did not/,

@@ -168,7 +168,7 @@ Deno.test("dump: room for more entries at the end of an index is noted, a torn e
     Deno.writeFileSync(path, bytes.subarray(0, 15));
     const torn = await runCommand(["log", "dump", path]);
     assert.equal(torn.code, 1);
-    assert.equal(torn.stderr, `${path}: damaged at byte 8: a torn entry of 7 bytes\n`);
+    assert.equal(torn.stderr, `${path}: damaged at byte 8: an incomplete entry of 7 bytes\n`);
   });
 });
 
@@ -178,7 +178,7 @@ Deno.test("dump: a damaged checkpoint says what is wrong", async () => {
     Deno.writeTextFileSync(path, "0\n2\norders 0 12\n");
     const { code, stderr } = await runCommand(["log", "dump", path]);
     assert.equal(code, 1);
-    assert.equal(stderr, `${path}: damaged read checkpoint: 1 entries, wanted 2\n`);
+    assert.equal(stderr, `${path}: damaged read checkpoint: 1 entries, expected 2\n`);
   });
 });
 
@@ -188,7 +188,7 @@ Deno.test("dump: a file that is missing or not of a data directory is named", as
   assert.match(missing.stderr, /\/nowhere\/00000000000000000000\.log/);
   const odd = await runCommand(["log", "dump", "letter.txt"]);
   assert.equal(odd.code, 2);
-  assert.match(odd.stderr, /"letter\.txt" is not named like a file of a data directory/);
+  assert.match(odd.stderr, /unknown file type "letter\.txt"; expected a file/);
 });
 
 Deno.test("dump: a reader that goes away ends it quietly", async () => {

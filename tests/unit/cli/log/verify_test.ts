@@ -157,7 +157,7 @@ Deno.test("verify: a segment under the name of another offset is found", async (
   assert.equal(found.code, 1);
   assert.match(
     found.stdout,
-    /00000000000000000003\.log: damaged at byte 0: offset 0 where 3 or more was wanted/,
+    /00000000000000000003\.log: damaged at byte 0: unexpected offset 0; expected 3 or higher/,
   );
 });
 
@@ -240,7 +240,7 @@ Deno.test("verify: the torn end of a log whose broker has crashed is for recover
   assert.equal(found.code, 0, found.stdout);
   assert.match(
     found.stdout,
-    /note at byte \d+: truncated; .*: it was being written; the next start of a broker cuts it off/,
+    /note at byte \d+: truncated; .*: incomplete write; the broker truncates it at the next start/,
   );
 });
 
@@ -258,7 +258,7 @@ Deno.test("verify: missing indexes are noted, they are built again", async () =>
     type: "note",
     path: `${found.directory}/codecs-0/00000000000000000000.index`,
     position: null,
-    message: "the index is missing; a broker builds it again",
+    message: "the index is missing; the broker will rebuild it",
   });
   assert.deepEqual({ ...summary, seconds: 0 }, {
     ...{ type: "summary", directory: found.directory, ...counts, damages: 0, notes: 1, seconds: 0 },
@@ -268,7 +268,7 @@ Deno.test("verify: missing indexes are noted, they are built again", async () =>
 Deno.test("verify: a directory that is something else is refused", async () => {
   const { code, stderr } = await runCommand(["log", "verify", new URL(".", import.meta.url).pathname]);
   assert.equal(code, 2);
-  assert.match(stderr, /is no data directory: it has neither partitions nor meta\.properties/);
+  assert.match(stderr, /is not a data directory: it has neither partitions nor meta\.properties/);
   const missing = await runCommand(["log", "verify", "/nowhere"]);
   assert.equal(missing.code, 1);
 });
@@ -282,7 +282,7 @@ Deno.test("verify: what a recovery has cut off is named until somebody removes i
   assert.equal(found.code, 0, found.stdout);
   assert.match(
     found.stdout,
-    /0\.log\.1700000000000\.cut: .*a recovery or a repair has cut out of the log; remove/,
+    /0\.log\.1700000000000\.cut: .*a recovery or a repair removed from the log; delete/,
   );
 });
 
@@ -324,12 +324,15 @@ Deno.test("verify: offsets that are missing between compressed messages are note
 Deno.test("verify: offsets that go back are damage only where records may be missing", async () => {
   const again = await verifyBatches([0, 1], [2, 3], [1, 2], [4, 4], [3, 3]);
   assert.equal(again.code, 0, again.stdout);
-  assert.match(again.stdout, /note at byte \d+: offset 1 where 4 or more was wanted; other batches have/);
+  assert.match(
+    again.stdout,
+    /note at byte \d+: unexpected offset 1; expected 4 or higher; other batches have/,
+  );
   for (
     const [places, what] of [
-      [[[0, 1], [0, 1], [4, 4]], "offset 0 where 2 or more was wanted"],
-      [[[0, 1], [1, 2], [3, 3]], "offset 1 where 2 or more was wanted"],
-      [[[0, 1], [66, 67], [4, 4]], "offsets 66 to 67 out of place"],
+      [[[0, 1], [0, 1], [4, 4]], "unexpected offset 0; expected 2 or higher"],
+      [[[0, 1], [1, 2], [3, 3]], "unexpected offset 1; expected 2 or higher"],
+      [[[0, 1], [66, 67], [4, 4]], "offsets 66 to 67 are out of order"],
     ] satisfies [BatchPlace[], string][]
   ) {
     const { code, stdout } = await verifyBatches(...places);

@@ -63,7 +63,7 @@ groupTest("says what is wrong with its settings", async (groups, start) => {
   const member = start({ groupId: "other", assignors: ["range"] });
   await member.has("t:0,1,2,3");
   const error = await start({ groupId: "other", assignors: ["roundrobin"] }).fails();
-  assert.match(error.message, /join group "other": .* none of its assignors in common: roundrobin/);
+  assert.match(error.message, /join group "other": .* supports none of this member's assignors: roundrobin/);
   groups.inject("joinGroup", ErrorCode.INVALID_SESSION_TIMEOUT);
   const other = await start({ groupId: "third" }).fails();
   assert.match(other.message, /session timeout of 2000 ms \(INVALID_SESSION_TIMEOUT\)/);

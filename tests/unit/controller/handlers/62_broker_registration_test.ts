@@ -231,7 +231,7 @@ Deno.test("a controller that was taken out for good gets no vote by itself, and 
     listeners: [],
   };
   const byItself = await world.ask(addRaftVoter, { ...voter, ackWhenCommitted: false });
-  assert.match(byItself.errorMessage ?? "", /has not been told to join/);
+  assert.match(byItself.errorMessage ?? "", /was not started with --join/);
   await world.ask(addRaftVoter, voter);
   assert.equal(isRemoved(world.controller.image, 1), false);
   await world.controller.shutdown();

@@ -48,7 +48,7 @@ Deno.test("retention: records survive a clock that is a year ahead, and restarts
   disk.modifiedAtMs = time.nowMs;
   const first = await start(disk, time);
   await first.manager.retention.run();
-  assert.match(first.messages.join(), /^8760 h have passed at once, or while this node was not in use/);
+  assert.match(first.messages.join(), /^the clock jumped 8760 h ahead, or this node was down that long/);
   assert.equal(first.manager.get("a", 0)!.logStartOffset, 0);
   await first.manager.close();
 

@@ -28,7 +28,7 @@ Deno.test("when the thread that receives answers ends, its requests fail and the
   try {
     const slow = receive("/slow");
     await asked.promise;
-    const failed = assert.rejects(slow, { message: "the thread that receives answers has ended" });
+    const failed = assert.rejects(slow, { message: "the thread that receives responses has exited" });
     const [thread] = threads;
     await thread!.terminate();
     await failed;

@@ -12,7 +12,10 @@ Deno.test({
     const pipe = `${temporaryDirectory()}/pipe`;
     assert.ok((await new Deno.Command("mkfifo", { args: [pipe] }).output()).success);
     const mount = new FsMount(100);
-    await assert.rejects(mount.create(pipe), { code: "io", message: `create ${pipe}: no answer for 0.1 s` });
+    await assert.rejects(mount.create(pipe), {
+      code: "io",
+      message: `create ${pipe}: no response for 0.1 s`,
+    });
     using other = await Deno.open(pipe, { read: true });
     // The end of the pipe comes when nobody has it open for writing.
     assert.equal(await other.read(new Uint8Array(1)), null);

@@ -136,7 +136,7 @@ Deno.test("what is no schema is refused with the reason", () => {
     const [text, reason] of [
       ["{", /not JSON/],
       ["", /not JSON/],
-      ["1", /not 1/],
+      ["1", /Invalid schema 1;/],
       [`{"name":"x"}`, /^No type: {"name":"x"}$/],
       [`"Foo"`, /^Undefined schema: Foo$/],
       [`["int","int"]`, /Duplicate in union: int/],

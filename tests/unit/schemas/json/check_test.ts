@@ -147,11 +147,11 @@ Deno.test("messages name the place, the value and what was wanted", () => {
     [`{"id": 0}`, `"/id" is 0, but must be at least 1`],
     [`{"id": 5, "state": "gone"}`, `"/state" is "gone", but must be one of "open", "closed"`],
     [`{"id": 5, "a/b": "long"}`, `"/a~1b" is "long", but must have at most 3 characters`],
-    [`{"id": 5, "other": true}`, `"/other" is true, but must not be there`],
+    [`{"id": 5, "other": true}`, '"/other" is true, but must be absent'],
     [`{"id": 5, "lines": [{"count": "1"}]}`, `"/lines/0/count" is "1", but must be of type number`],
   ];
   for (const [data, problem] of cases) assert.equal(problemOf(order, data), problem);
-  assert.match(problemOf(order, "{"), /^the data is not JSON/);
+  assert.match(problemOf(order, "{"), /^the data is not valid JSON/);
 });
 
 Deno.test("data keeps its digits and loses its white space, both ways", () => {
@@ -184,7 +184,7 @@ Deno.test("every pattern is checked, in the syntax of JavaScript, Java or Go", (
   };
   assert.equal(problemOf(fields, `{"-a": null}`), "nothing");
   assert.match(problemOf(fields, `{"-a": 1}`), /must be of type null/);
-  assert.match(problemOf(fields, `{"b": null}`), /must not be there/);
+  assert.match(problemOf(fields, `{"b": null}`), /must be absent/);
 });
 
 Deno.test("a dynamic reference leads to the outermost schema with its anchor", () => {

@@ -290,7 +290,7 @@ Deno.test("descriptions name the place and both schemas", () => {
   assert.deepEqual(compare(open({ a: TEXT }), open({ a: NUMBER })), [{
     rule: "TYPE_CHANGED",
     path: "#/properties/a",
-    description: "At '#/properties/a' the reader schema has another type than the writer schema",
+    description: "At '#/properties/a' the reader schema has a different type than the writer schema",
   }]);
 });
 

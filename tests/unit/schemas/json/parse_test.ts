@@ -139,7 +139,7 @@ Deno.test("a schema that cannot be used says where it is wrong, and what was wan
     [1, /^# is 1, but must be a schema/],
     [{ type: "strnig" }, /^#\/type is "strnig", but must be one or more of string, number/],
     [{ properties: { a: { type: [] } } }, /^#\/properties\/a\/type is \[\]/],
-    [{ type: "string", maxLength: "5" }, /^#\/maxLength is "5", but must be a whole number/],
+    [{ type: "string", maxLength: "5" }, /^#\/maxLength is "5", but must be a non-negative integer/],
     [{ required: true }, /^#\/required is true, but must be a list of names/],
     [{ pattern: "(" }, /^#\/pattern is "\(", but must be a regular expression/],
     [{ patternProperties: { "[": true } }, /^#\/patternProperties is "\[", but/],
@@ -157,10 +157,10 @@ Deno.test("a schema that cannot be used says where it is wrong, and what was wan
     [{ $ref: "#/definitions/a", definitions: { a: { enum: 1 } } }, /^#\/definitions\/a\/enum is 1, but/],
   ];
   for (const [schema, problem] of cases) assert.match(problemOf(schema), problem);
-  assert.throws(() => parseJsonSchema("{", new Map()), /SchemaError: the schema is not JSON/);
+  assert.throws(() => parseJsonSchema("{", new Map()), /SchemaError: the schema is not valid JSON/);
   assert.throws(
     () => parseJsonSchema("{}", new Map([["a.json", "}"]])),
-    /SchemaError: the schema "a.json" is not JSON/,
+    /SchemaError: the schema "a.json" is not valid JSON/,
   );
 });
 

@@ -240,12 +240,12 @@ Deno.test("times and numbers that would be stored as other values are refused, w
   const day = `"2026-02-30T00:00:00Z"`;
   for (
     const [json, reason] of [
-      [`{"paidAt":${day}}`, /2026-02-30.*a date that exists/],
-      [`{"many":{"by_name":{"a":{"paid_at":${day}}}}}`, /a date that exists/],
-      [`{"any":{"@type":"x/M","paidAt":${day}}}`, /a date that exists/],
-      [`{"any":{"@type":"x/google.protobuf.Timestamp","value":${day}}}`, /a date that exists/],
+      [`{"paidAt":${day}}`, /2026-02-30.*a valid RFC 3339 date/],
+      [`{"many":{"by_name":{"a":{"paid_at":${day}}}}}`, /a valid RFC 3339 date/],
+      [`{"any":{"@type":"x/M","paidAt":${day}}}`, /a valid RFC 3339 date/],
+      [`{"any":{"@type":"x/google.protobuf.Timestamp","value":${day}}}`, /a valid RFC 3339 date/],
       [`{"raw":12345678901234567890}`, /M\.raw/],
-      [`{"wait":"1s500ms"}`, /"1s500ms"; wanted seconds/],
+      [`{"wait":"1s500ms"}`, /"1s500ms"; expected seconds/],
       [`{"extra":{"a":[9007199254740993]}}`, /9007199254740993 does not fit/],
       [`{"extra":{"a":1e400}}`, /1e400 does not fit/],
     ] as const

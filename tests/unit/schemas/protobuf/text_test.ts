@@ -132,8 +132,8 @@ Deno.test("imports are found among the references by name, and what they import 
   const text = `syntax = "proto3"; import "all.proto"; message M { base.Id id = 1; }`;
   assert.equal(parseProtobuf(text, references).recordName, "M");
   const hidden = new Map(references).set("all.proto", `syntax = "proto3"; import "base.proto";`);
-  assert.throws(() => parseProtobuf(text, hidden), /base\.Id in M is no type of this schema/);
-  assert.throws(() => parseProtobuf(text, NONE), /imports "all\.proto", which is none of its references/);
+  assert.throws(() => parseProtobuf(text, hidden), /base\.Id in M is not a known type in this schema/);
+  assert.throws(() => parseProtobuf(text, NONE), /imports "all\.proto", which is not among its references/);
   const circle = new Map([["all.proto", `syntax = "proto3"; import "all.proto";`]]);
   assert.throws(() => parseProtobuf(text, circle), /"all\.proto" imports itself/);
 });
@@ -165,23 +165,23 @@ Deno.test("types that serializers know without a reference are there", () => {
 Deno.test("schemas that are not sound are refused with the reason", () => {
   const bad: readonly (readonly [string, RegExp])[] = [
     [`syntax = "proto4";`, /line 1/],
-    [`syntax = "proto3";\nmessage M { string a = 1 }`, /line 2: found }, wanted ";"/],
+    [`syntax = "proto3";\nmessage M { string a = 1 }`, /line 2: found }, expected ";"/],
     [`syntax = "proto3"; message M { string a = 1;`, /found the end/],
-    [`syntax = "proto3"; message M { string a = 0; }`, /wanted a number from 1/],
+    [`syntax = "proto3"; message M { string a = 0; }`, /expected a number from 1/],
     [`syntax = "proto3"; message M { string a = 1; int32 b = 1; }`, /the number 1/],
-    [`syntax = "proto3"; message M { string a = 1; int32 a = 2; }`, /called a/],
+    [`syntax = "proto3"; message M { string a = 1; int32 a = 2; }`, /named a/],
     [`syntax = "proto3"; message M { reserved 3 to 9; int32 a = 5; }`, /number 5 is reserved/],
     [`syntax = "proto3"; message M { reserved "a"; int32 a = 5; }`, /name a is reserved/],
     [`syntax = "proto3"; message M { int32 a = 19500; }`, /19500 is reserved/],
-    [`syntax = "proto3"; message M { Missing a = 1; }`, /Missing in M is no type/],
+    [`syntax = "proto3"; message M { Missing a = 1; }`, /Missing in M is not a known type/],
     [`syntax = "proto3"; message M {} message M {}`, /M is declared twice/],
     [`syntax = "proto3"; message M { required int32 a = 1; }`, /line 1/],
     [`syntax = "proto3"; message M { map<float, int32> a = 1; }`, /whole number/],
-    [`syntax = "proto3"; enum E { A = 1; }`, /wanted 0/],
+    [`syntax = "proto3"; enum E { A = 1; }`, /expected 0/],
     [`syntax = "proto3"; enum E { A = 0; B = 0; }`, /number 0/],
     [`syntax = "proto2"; message M { int32 a = 1; }`, /"required", "optional" or "repeated"/],
     [`syntax = "proto3"; /* message M {}`, /end of a comment/],
-    [`syntax = "proto3`, /ends in its line/],
+    [`syntax = "proto3`, /ends on the same line/],
     [`syntax = "proto3"; ${"message M {".repeat(10_000)}`, /levels of messages/],
     [`syntax = "proto3"; option (a) = ${"{a:".repeat(10_000)}`, /levels of messages/],
     ["/*".padEnd(100_000, "*"), /end of a comment/],

@@ -81,18 +81,18 @@ Deno.test("what is wrong with a store is said with its config, and without a sec
     [
       { "ssl.keystore.location": "a" },
       node.certificate,
-      /^ssl\.keystore\.location: "a": there is no private key/,
+      /^ssl\.keystore\.location: "a": it contains no private key/,
     ],
-    [{ "ssl.keystore.location": "a" }, node.key + stranger.certificate, /no certificate in it belongs/],
+    [{ "ssl.keystore.location": "a" }, node.key + stranger.certificate, /none of its certificates matches/],
     [{ "ssl.keystore.location": "a" }, "what is this", /neither PEM nor PKCS#12 nor JKS/],
-    [{ "ssl.keystore.location": "a", "ssl.keystore.type": "PEM" }, "what is this", /not PEM/],
+    [{ "ssl.keystore.location": "a", "ssl.keystore.type": "PEM" }, "what is this", /not a PEM file/],
     [
       { "ssl.truststore.location": "a" },
       node.key,
-      /^ssl\.truststore\.location: "a": there is no certificate/,
+      /^ssl\.truststore\.location: "a": it contains no certificate/,
     ],
-    [{ "ssl.keystore.key": node.key }, "", /wanted both or none/],
-    [{ "ssl.enabled.protocols": "TLSv1.1" }, "", /leaves no TLS version; wanted TLSv1\.2 or TLSv1\.3/],
+    [{ "ssl.keystore.key": node.key }, "", /must be set together/],
+    [{ "ssl.enabled.protocols": "TLSv1.1" }, "", /leaves no TLS version; expected TLSv1\.2 or TLSv1\.3/],
   ];
   for (const [settings, file, reason] of cases) {
     const material = tlsMaterial(configsOf({ ...settings, ...secrets }, { a: file }));
@@ -125,5 +125,8 @@ Deno.test("ssl.protocol is the newest version, and a store of trusted certificat
   assert.match((await trustedWith(password)).trusted!, /BEGIN CERTIFICATE/);
   await assert.rejects(trustedWith("wrong"), UsageError);
   const typed = configsOf({ "ssl.truststore.location": "a", "ssl.truststore.type": "PEM" });
-  await assert.rejects(tlsMaterial({ ...typed, readFile: () => bytes }), /it is not PEM/);
+  await assert.rejects(
+    tlsMaterial({ ...typed, readFile: () => bytes }),
+    /its type is set to PEM, but it is not a PEM/,
+  );
 });

@@ -31,7 +31,7 @@ Deno.test("provider: one that is not there is named", async () => {
   const url = `http://127.0.0.1:${await closedPort()}/token`;
   const asked = askProvider({ url, wanted: "a token", maxBytes: 100 }, platform);
   await assert.rejects(asked, (error: Error) => {
-    assert.ok(error.message.startsWith(`ask ${url} for a token: `), error.message);
+    assert.ok(error.message.startsWith(`failed to get a token from ${url}: `), error.message);
     assert.match(error.message, /: connection refused/i);
     return true;
   });
@@ -41,15 +41,15 @@ const answers: readonly [string, () => Response, RegExp][] = [
   [
     "a status",
     () => new Response("", { status: 401 }),
-    /^ask http.*\/token for a token: it answers with status 401$/,
+    /^failed to get a token from http.*\/token: it responded with status 401$/,
   ],
   [
     "too much",
     () => new Response("x".repeat(100_000)),
-    /^ask http.*: it answers with more than 65536 bytes$/,
+    /^failed to get a token from http.*: its response exceeds 65536 bytes$/,
   ],
-  ["a page", () => new Response("<html>"), /^http.*\/token answers without an access_token$/],
-  ["null", () => new Response("null"), /^http.*\/token answers without an access_token$/],
+  ["a page", () => new Response("<html>"), /^the response from http.*\/token has no access_token$/],
+  ["null", () => new Response("null"), /^the response from http.*\/token has no access_token$/],
 ];
 
 for (const [name, answer, message] of answers) {
@@ -85,7 +85,7 @@ Deno.test("provider: the trust store of the JAAS line says whom to trust, and th
     };
     const said = await login(`ssl.truststore.location="${file}" ssl.truststore.type=PEM`);
     assert.match(new TextDecoder().decode(said!), /Bearer a\.b\.c/);
-    await assert.rejects(login(""), /ask https:/);
+    await assert.rejects(login(""), /a token from https:/);
     await assert.rejects(login('ssl.truststore.location="nowhere.jks"'), /ssl\.truststore\.location/);
   } finally {
     await Deno.remove(file);

@@ -17,12 +17,12 @@ Deno.test("JAAS lines are read as Java reads them", () => {
 });
 
 const wrong: readonly [string, RegExp][] = [
-  ["", /names no login module/],
+  ["", /the login module is missing/],
   [`${plain} username="hunter2";`, /not followed by one of required/],
-  [`${plain} required username="hunter2"`, /no semicolon/],
+  [`${plain} required username="hunter2"`, /the final semicolon/],
   [`${plain} required username="hunter2;`, /a quote is not closed/],
   [`${plain} required username "hunter2";`, /option 1 has no name or no value/],
-  [`${plain} required password="hunter2"; ${plain} required;`, /follows the first semicolon/],
+  [`${plain} required password="hunter2"; ${plain} required;`, /unexpected text after the first semicolon/],
 ];
 
 for (const [text, complaint] of wrong) {

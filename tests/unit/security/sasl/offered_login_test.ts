@@ -34,7 +34,10 @@ Deno.test("offered login: PLAIN is taken where nobody on the way can read the pa
     assert.equal(one.mechanism, "PLAIN");
   }
   const open = login();
-  assert.throws(() => open.choose(refusedBy(open, "PLAIN"), far), /takes only PLAIN.*sasl\.mechanism=PLAIN/);
+  assert.throws(
+    () => open.choose(refusedBy(open, "PLAIN"), far),
+    /supports only PLAIN.*sasl\.mechanism=PLAIN/,
+  );
   assert.equal(open.mechanism, "SCRAM-SHA-256");
 });
 

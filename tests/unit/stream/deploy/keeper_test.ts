@@ -79,12 +79,12 @@ Deno.test("it is reported as running with its tasks, then as failing with the re
     await until(() => pausesMs.length === pauses + 1, "the next pause");
   }
   assert.deepEqual(world.pausesMs, [1_000, 2_000, 4_000]);
-  assert.equal(world.statuses.at(-1)!.reason, "it ended with exit code 137");
+  assert.equal(world.statuses.at(-1)!.reason, "it exited with code 137");
   world.endPause();
   await until(() => world.starts === 4, "the last start");
   world.say({ tasks: ["0_1"] });
   const { state, reason, lastError } = world.statuses.at(-1)!;
-  assert.deepEqual([state, reason, lastError], ["running", null, "it ended with exit code 137"]);
+  assert.deepEqual([state, reason, lastError], ["running", null, "it exited with code 137"]);
   const stopped = world.keeper.stop();
   world.end(0);
   await stopped;

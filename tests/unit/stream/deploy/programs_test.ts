@@ -81,5 +81,5 @@ Deno.test("lines beyond fifty in a second are counted and left out", () => {
   const lines = new PrintedLines();
   const kept = Array.from({ length: 60 }, (_, index) => lines.take(`line ${index}`, 5_000 + index)).flat();
   assert.equal(kept.length, 50);
-  assert.deepEqual(lines.take("x".repeat(5_000), 6_000), ["10 lines were left out", "x".repeat(4_096)]);
+  assert.deepEqual(lines.take("x".repeat(5_000), 6_000), ["10 lines were dropped", "x".repeat(4_096)]);
 });

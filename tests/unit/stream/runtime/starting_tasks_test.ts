@@ -103,7 +103,7 @@ Deno.test("a task that loses one of its topics does not leave the records of the
     await tasks.add(new Map([["one", [0]], ["two", [0]]]));
     await assert.rejects(
       tasks.remove(new Map([["one", [0]]]), { isCommitted: true }),
-      /task 0_0: one of its topics is gone/,
+      /task 0_0: one of its topics was deleted/,
     );
     await tasks.remove(new Map([["one", [0]], ["two", [0]]]), { isCommitted: true });
     assert.equal(tasks.of({ topic: "two", partition: 0 }), undefined);

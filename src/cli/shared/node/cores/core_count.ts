@@ -19,7 +19,7 @@ export function needsSeveral(config: BrokerConfig, context: CliContext): boolean
   if (!config.get("process.roles").includes("broker")) {
     // Controllers may share a file with brokers.
     if (config.statics.get("broker.cores")?.origin !== "flag") return false;
-    throw new UsageError("--cores: a node without the role broker serves from one core");
+    throw new UsageError("--cores requires a node with the broker role");
   }
   if (config.get("remote.storage.read.only") && wantedCores(config, context) > 1) {
     throw new UsageError(
@@ -33,10 +33,8 @@ export function needsSeveral(config: BrokerConfig, context: CliContext): boolean
   if (others.length > 0 && !config.statics.has("broker.cores")) {
     const count = others.length + 1;
     throw new UsageError(
-      `broker.cores: ${
-        directoriesOf(config).join()
-      } has the data of ${count} brokers; wanted --cores ${count} ` +
-        "to go on with all of them, or --cores 1 to move everything to the first",
+      `broker.cores: ${directoriesOf(config).join()} has the data of ${count} brokers; use --cores ` +
+        `${count} to keep all of them, or --cores 1 to move all data to the first`,
     );
   }
   return others.length > 0 || wantedCores(config, context) > 1;

@@ -24,10 +24,10 @@ export async function stayAfterAll(
   const cluster = node.openClient("sluice-broker");
   try {
     await cluster.refresh([]);
-    mustSucceed("let replicas come again", await cordonBroker(cluster, node.id, false));
+    mustSucceed("allow new replicas", await cordonBroker(cluster, node.id, false));
     disk.remove(note);
   } catch (error) {
-    run.logger.error("this broker gets no new replicas, as it had begun to leave", {
+    run.logger.error("this broker gets no new replicas, because it had started to leave the cluster", {
       reason: messageOf(error),
     });
   } finally {
@@ -67,9 +67,9 @@ export async function leaveForGood(
     await disk.writeFileAtomic(`${run.directories[0]}/${LEAVING}`, new Uint8Array(0));
   } catch (error) {
     // Only a broker that is to stay after all would miss it.
-    run.logger.warn("could not note that this broker leaves", { reason: messageOf(error) });
+    run.logger.warn("failed to record that this broker is leaving", { reason: messageOf(error) });
   }
-  run.logger.info("moving everything to other brokers, to leave for good");
+  run.logger.info("moving all replicas to other brokers before leaving the cluster");
   while (!isStopping && !await isOut()) await timers.sleep(RETRY_MS);
   for (let checks = 0; checks < MAX_CHECKS && !isStopping; checks++) {
     if (logsIn(run.directories, disk).length === 0) break;

@@ -111,12 +111,12 @@ export class Machine {
       this.#introduce();
       try {
         const kept = await removeData(this.#config, core, this.#context.platform.disk);
-        logger.info("a broker has left for good", { core });
-        for (const path of kept) logger.warn("logs that its cluster does not know stay here", { core, path });
+        logger.info("a broker has left the cluster permanently", { core });
+        for (const path of kept) logger.warn("keeping logs that are unknown to the cluster", { core, path });
       } catch (error) {
         // The next start tries it again.
         const reason = messageOf(error);
-        return logger.error("the data of a broker that has left cannot be removed", { core, reason });
+        return logger.error("failed to delete the data of a removed broker", { core, reason });
       }
     }
     await this.#grow();
@@ -126,13 +126,13 @@ export class Machine {
   async restart(): Promise<void> {
     const { logger, load } = this.#run;
     if (this.#isRestarting || !this.isReady) {
-      return logger.warn("the brokers are being started already, so they are not restarted");
+      return logger.warn("restart ignored: the brokers are already starting");
     }
     this.#isRestarting = true;
     try {
       this.#config = await load();
       this.#reservePorts();
-      logger.info("restarting the brokers one after the other");
+      logger.info("restarting the brokers one at a time");
       for (const member of [...this.#members.values()].reverse()) {
         // Others are being started anyway.
         if (member.isServing && !this.#isStopping) await member.restart();
@@ -141,7 +141,7 @@ export class Machine {
       logger.info("restarted all brokers");
       void this.shrink();
     } catch (error) {
-      logger.error("the brokers go on as they are", { reason: messageOf(error) });
+      logger.error("the brokers keep running unchanged", { reason: messageOf(error) });
     } finally {
       this.#isRestarting = false;
     }
@@ -190,7 +190,7 @@ export class Machine {
         this.#route(core, routesTo(own, { ready: facts, hostName }));
         this.#introduce();
         this.#keepPorts(core, facts);
-        logger.info("a broker serves", { core, node: facts.nodeId, address: shownAddresses(facts) });
+        logger.info("a broker is ready", { core, node: facts.nodeId, address: shownAddresses(facts) });
       },
     });
     this.#members.set(core, member);

@@ -75,7 +75,7 @@ export class Member {
       stopTimeoutMs: closeTimeoutMs + STOP_GRACE_MS,
       start: () => this.#startProcess(),
       onEnded: (end) => this.#onEnded(end),
-      onKill: () => logger.error("killing a broker that does not stop", { core: this.core }),
+      onKill: () => logger.error("killing a broker that did not stop in time", { core: this.core }),
     });
     await this.#next.promise;
   }
@@ -152,7 +152,7 @@ export class Member {
     const { logger } = this.#parts;
     const code = exitCode ?? ExitCode.WRONG_USAGE;
     if (exitCode === null) {
-      logger.error("a broker cannot start as it is configured", { core, reason: messageOf(error) });
+      logger.error("a broker cannot start with its current configs", { core, reason: messageOf(error) });
     }
     if (!this.#hasServed) {
       this.#next.reject(new CommandError(`broker ${core} of this machine did not start`, code));
@@ -162,7 +162,7 @@ export class Member {
       this.#left?.resolve();
       return "never";
     }
-    logger.error("a broker has ended and is started again", { core, code, pauseMs });
+    logger.error("a broker exited; restarting it", { core, code, pauseMs });
     return "later";
   }
 }

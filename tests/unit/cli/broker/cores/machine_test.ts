@@ -104,6 +104,6 @@ Deno.test("the other brokers go on when the data of one that has left cannot be 
   await machine.restart();
   await becomes(() => last(2).words.includes('"leave"'), true);
   last(2).leave();
-  await becomes(() => errors.join(), "the data of a broker that has left cannot be removed");
+  await becomes(() => errors.join(), "failed to delete the data of a removed broker");
   await machine.stop();
 });
