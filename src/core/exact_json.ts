@@ -68,7 +68,10 @@ export function longOf(value: unknown): Long | null {
   if (typeof value === "number") return parseLong(String(value));
   if (!(value instanceof WrittenNumber)) return null;
   const number = Number(value.text);
-  return parseLong(value.text) ?? (Number.isSafeInteger(number) ? number : null);
+  // A double drops the fraction of 1e-400 and of 1.0000000000000000001.
+  const [, whole = "", fraction = "", exponent = 0] = /(\d+)\.?(\d*)(?:e(.+))?/i.exec(value.text) ?? [];
+  const hasFraction = /[1-9]/.test((whole + fraction).slice(Math.max(0, whole.length + Number(exponent))));
+  return parseLong(value.text) ?? (Number.isSafeInteger(number) && !hasFraction ? number : null);
 }
 
 /** How deep arrays and objects may be nested, because functions that walk over them are recursive. */

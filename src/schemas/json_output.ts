@@ -33,7 +33,7 @@ export class JsonOutput extends ByteWriter {
   #remark: Remark | null = null;
 
   /** Appends the JSON of `data`, and returns the most serious remark. Throws {@link SchemaError}. */
-  append(schema: Pick<Schema, "writeJson">, data: ByteReader): Remark | null {
+  append(schema: Schema, data: ByteReader): Remark | null {
     this.#limit = this.position + this.maxBytes;
     this.#remark = null;
     this.path.clear();
@@ -75,8 +75,8 @@ export class JsonOutput extends ByteWriter {
     this.position += text.length;
   }
 
-  /** Writes UTF-8 as a string. Returns false for invalid UTF-8, which is written with replacement characters. */
-  string(bytes: Uint8Array, from: number, to: number): boolean {
+  /** Writes UTF-8 as a string. Invalid UTF-8 gets replacement characters and a remark. */
+  string(bytes: Uint8Array, from: number, to: number, isBreach = true): void {
     this.ensure(to - from + 2);
     const { buffer } = this;
     let end = this.position;
@@ -85,14 +85,18 @@ export class JsonOutput extends ByteWriter {
       const byte = bytes[at]!;
       if (byte < 0x20 || byte > 0x7e || byte === QUOTE || byte === 0x5c) {
         const text = textOf(bytes.subarray(from, to));
-        this.json(JSON.stringify(text ?? decodeUtf8(bytes, from, to)));
-        return text !== null;
+        if (text === null) this.remark("the text is not UTF-8", { isBreach });
+        return this.json(JSON.stringify(text ?? decodeUtf8(bytes, from, to)));
       }
       buffer[end++] = byte;
     }
     buffer[end++] = QUOTE;
     this.position = end;
-    return true;
+  }
+
+  /** JSON has no number for some floats, and JavaScript writes no minus for zero. */
+  float(value: number): void {
+    this.json(!Number.isFinite(value) ? `"${value}"` : Object.is(value, -0) ? "-0.0" : `${value}`);
   }
 
   long(value: Long): void {
@@ -109,7 +113,7 @@ export class JsonOutput extends ByteWriter {
 
 /** The JSON text of a record's data. Throws {@link SchemaError} when they break the schema. */
 export function decodeText(
-  schema: Pick<Schema, "writeJson">,
+  schema: Schema,
   data: Uint8Array,
   output = new JsonOutput(),
 ): string {

@@ -39,8 +39,10 @@ export interface SchemaSource {
 }
 
 /** A schema that was parsed and found sound. */
-export interface Schema {
+export interface Schema<Model = unknown> {
   readonly type: SchemaType;
+  /** The parsed form, for comparisons with schemas of the same type. */
+  readonly model: Model;
   /** The normalized text, which is stored and returned. */
   readonly canonical: string;
   /** The text that is the same for all schemas that mean the same (`normalize=true`). */
@@ -53,10 +55,7 @@ export interface Schema {
   readonly withoutExtensions?: string;
   /** The full name of the record or message, for subject name strategies; null where there is none. */
   readonly recordName: string | null;
-  /**
-   * The same for the message type of a record's data, for types whose schemas can have several. Throws {@link
-   * SchemaError}.
-   */
+  /** The same for the message type of a record's data, where a schema can have several. Throws for invalid data. */
   recordNameIn?(data: Uint8Array): string;
   /** The names of the fields of a record, or of the first message. */
   readonly fieldNames: readonly string[];
@@ -65,9 +64,9 @@ export interface Schema {
   /** The canonical text with the tags that `edit` returns for each record and field. */
   withTags(edit: EditTags): string;
   /** Whether two schemas are equal after their references are resolved; for types that support it. */
-  isSameInFull?(other: Schema): boolean;
+  isSameInFull?(other: Schema<Model>): boolean;
   /** The reasons why this schema cannot read data of `writer`, a schema of the same type. */
-  incompatibilitiesWith(writer: Schema): readonly Incompatibility[];
+  incompatibilitiesWith(writer: Schema<Model>): readonly Incompatibility[];
   /** Decodes a record's data, which follow the schema id, to JSON text. Throws {@link SchemaError}. */
   decode(data: Uint8Array): string;
   /** The same for `JsonOutput.append`, as far as the data can be shown. */

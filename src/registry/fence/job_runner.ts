@@ -115,8 +115,11 @@ function resultOf(task: Exclude<Task, RecordTask>, schema: Schema, other: Schema
     case "editTags":
       return withEditedTags(schema, task.edit);
     case "isSameInFull":
-      return schema.isSameInFull?.(other) ?? false;
+      return schema.type === other.type && (schema.isSameInFull?.(other) ?? false);
     case "incompatibilities":
+      if (schema.type !== other.type) {
+        throw new SchemaError(`cannot compare ${schema.type} with ${other.type}`);
+      }
       return schema.incompatibilitiesWith(other).slice(0, MAX_FINDINGS);
   }
 }
@@ -147,5 +150,6 @@ function workOf(task: RecordTask, schema: Schema, index: number): Work {
 
 /** Any error is one of this job alone: deep schemas overflow the stack, for example. */
 function reasonOf(error: unknown): string {
+  if (error instanceof RangeError && /call stack/.test(error.message)) return "it is nested too deeply";
   return messageOf(error).slice(0, MAX_MESSAGE_LENGTH);
 }

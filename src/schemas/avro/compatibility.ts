@@ -3,7 +3,8 @@
  * Resolution", with the names and places that Avro's Java library gives what breaks them.
  */
 
-import { type Incompatibility, SchemaError } from "../schema.ts";
+import { Pairs } from "../pairs.ts";
+import type { Incompatibility } from "../schema.ts";
 import {
   type AvroType,
   type EnumType,
@@ -12,9 +13,6 @@ import {
   type RecordType,
   simpleNameOf,
 } from "./types.ts";
-
-/** Deeper comparisons would overflow the stack. */
-const MAX_DEPTH = 1500;
 
 /** The types that a reader also accepts and converts. */
 const PROMOTIONS: Readonly<Record<string, readonly string[]>> = {
@@ -54,23 +52,14 @@ class Comparison {
    * The result for each pair of reader and writer. Recursive types reach the same pair again, which counts as
    * compatible until proved otherwise.
    */
-  readonly #known = new Map<AvroType, Map<AvroType, { canRead: boolean; readonly isReported: boolean }>>();
-  #depth = 0;
+  readonly #known = new Pairs<{ canRead: boolean; readonly isReported: boolean }>();
 
   /** Without a path, as for a branch that need not fit, nothing is reported. */
   canRead(reader: AvroType, writer: AvroType, path: string | null): boolean {
-    let ofReader = this.#known.get(reader);
-    if (ofReader === undefined) this.#known.set(reader, ofReader = new Map());
-    const known = ofReader.get(writer);
+    const known = this.#known.get(reader, writer);
     if (known !== undefined && (known.canRead || known.isReported || path === null)) return known.canRead;
-    if (++this.#depth > MAX_DEPTH) {
-      throw new SchemaError("The schemas are too large to compare");
-    }
-    const result = { canRead: true, isReported: path !== null };
-    ofReader.set(writer, result);
-    result.canRead = this.#compare(reader, writer, path);
-    this.#depth--;
-    return result.canRead;
+    const result = this.#known.set(reader, writer, { canRead: true, isReported: path !== null });
+    return result.canRead = this.#compare(reader, writer, path);
   }
 
   #compare(reader: AvroType, writer: AvroType, path: string | null): boolean {
@@ -108,19 +97,13 @@ class Comparison {
     if (reader.kind === "fixed" && writer.kind === "fixed") {
       const isSame = this.#hasName(reader, writer, path);
       if (reader.size === writer.size) return isSame;
-      return this.#report(
-        "FIXED_SIZE_MISMATCH",
-        below(path, "size"),
-        `expected: ${writer.size}, found: ${reader.size}`,
-      );
+      const sizes = `expected: ${writer.size}, found: ${reader.size}`;
+      return this.#report("FIXED_SIZE_MISMATCH", below(path, "size"), sizes);
     }
     if (reader.kind === writer.kind || PROMOTIONS[reader.kind]?.includes(writer.kind)) return true;
     const kinds = [reader.kind, writer.kind].map((kind) => kind.toUpperCase());
-    return this.#report(
-      "TYPE_MISMATCH",
-      path,
-      `reader type: ${kinds[0]} not compatible with writer type: ${kinds[1]}`,
-    );
+    const info = `reader type: ${kinds[0]} not compatible with writer type: ${kinds[1]}`;
+    return this.#report("TYPE_MISMATCH", path, info);
   }
 
   /** Namespaces do not count, except in an alias. */

@@ -26,9 +26,9 @@ type Copy = (reader: ByteReader, output: JsonOutput) => void;
 const scratch = new DataView(new ArrayBuffer(8));
 
 export function decoderOf(type: AvroType): Copy {
-  const copy = copierOf(type);
+  let copy: Copy | undefined;
   return (reader, output) => {
-    copy(reader, output);
+    (copy ??= copierOf(type))(reader, output);
     if (reader.remaining > 0) output.remark(`${reader.remaining} unexpected bytes after the value`);
   };
 }
@@ -50,13 +50,13 @@ function copierOf(type: AvroType): Copy {
     case "float":
       return (reader, output) => {
         scratch.setInt32(0, reader.readInt32());
-        writeFloat(shortestFloat(scratch.getFloat32(0, true)), output);
+        output.float(shortestFloat(scratch.getFloat32(0, true)));
       };
     case "double":
       return (reader, output) => {
         scratch.setInt32(0, reader.readInt32());
         scratch.setInt32(4, reader.readInt32());
-        writeFloat(scratch.getFloat64(0, true), output);
+        output.float(scratch.getFloat64(0, true));
       };
     case "bytes":
     case "fixed":
@@ -93,11 +93,6 @@ function integerCopier(type: PrimitiveType): Copy {
   };
 }
 
-/** JSON has no number for some floats, and JavaScript writes no minus for zero. */
-function writeFloat(value: number, output: JsonOutput): void {
-  output.json(!Number.isFinite(value) ? `"${value}"` : Object.is(value, -0) ? "-0.0" : `${value}`);
-}
-
 /** Plain bytes have a character for each of them, as in Avro's own JSON. */
 function bytesCopier(type: PrimitiveType | FixedType): Copy {
   const readable = readableBytes(type);
@@ -110,7 +105,7 @@ function bytesCopier(type: PrimitiveType | FixedType): Copy {
 /** Returns where the bytes of the string begin. */
 function copyString(reader: ByteReader, output: JsonOutput): number {
   const from = reader.take(readLength(reader, output));
-  if (!output.string(reader.bytes, from, reader.position)) output.remark("the text is not UTF-8");
+  output.string(reader.bytes, from, reader.position);
   return from;
 }
 

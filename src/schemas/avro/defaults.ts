@@ -1,19 +1,14 @@
 /** Default values of fields: JSON in which a value of a union is written without its branch. */
 
-import { isFields, longOf, plainNumber } from "../../core/exact_json.ts";
+import { isFields, longOf, plainNumber, WrittenNumber } from "../../core/exact_json.ts";
+import { Pairs } from "../pairs.ts";
 import type { AvroType, RecordType } from "./types.ts";
 
-const MAX_INT = 2 ** 31 - 1;
+/** Results by record type and JSON object. Unions of recursive records would take exponential time without them. */
+const known = new Pairs<boolean>();
 
 /** Whether a JSON value has the type, as Avro's library checks it: without symbols and sizes. */
 export function isValidDefault(type: AvroType, value: unknown): boolean {
-  return isValid(type, value, new Map());
-}
-
-/** By record type and JSON object. In unions of recursive records the same question comes up again and again. */
-type Known = Map<RecordType, Map<unknown, boolean>>;
-
-function isValid(type: AvroType, value: unknown, known: Known): boolean {
   switch (type.kind) {
     case "null":
       return value === null;
@@ -21,8 +16,8 @@ function isValid(type: AvroType, value: unknown, known: Known): boolean {
       return typeof value === "boolean";
     case "int":
     case "long": {
-      const long = isWhole(value) ? longOf(value) : null;
-      return long !== null && (type.kind === "long" || (long >= -MAX_INT - 1 && long <= MAX_INT));
+      const long = value instanceof WrittenNumber && /[.eE]/.test(value.text) ? null : longOf(value);
+      return long !== null && (type.kind === "long" || long === (Number(long) | 0));
     }
     case "float":
     case "double":
@@ -33,44 +28,27 @@ function isValid(type: AvroType, value: unknown, known: Known): boolean {
     case "fixed":
       return typeof value === "string";
     case "array":
-      return Array.isArray(value) && value.every((item) => isValid(type.items, item, known));
+      return Array.isArray(value) && value.every((item) => isValidDefault(type.items, item));
     case "map":
-      return isFields(value) && Object.values(value).every((one) => isValid(type.values, one, known));
+      return isFields(value) && Object.values(value).every((one) => isValidDefault(type.values, one));
     case "union":
-      return type.branches.some((branch) => isValid(branch, value, known));
+      return type.branches.some((branch) => isValidDefault(branch, value));
     case "record":
-      return isFields(value) && isValidRecord(type, value, known);
+      return isFields(value) &&
+        (known.get(type, value) ?? known.set(type, value, hasValidFields(type, value)));
   }
 }
 
-function isValidRecord(type: RecordType, value: Readonly<Record<string, unknown>>, known: Known): boolean {
-  const ofType = known.get(type) ?? new Map<unknown, boolean>();
-  known.set(type, ofType);
-  let result = ofType.get(value);
-  if (result === undefined) {
-    // The defaults of its fields are checked with those fields.
-    result = type.fields.every((field) => {
-      const own = ownOf(value, field.name);
-      return own === undefined ? field.default !== undefined : isValid(field.type, own, known);
-    });
-    ofType.set(value, result);
-  }
-  return result;
+/** The defaults of a record's fields are checked with those fields. */
+function hasValidFields({ fields }: RecordType, value: Readonly<Record<string, unknown>>): boolean {
+  return fields.every((field) =>
+    Object.hasOwn(value, field.name)
+      ? isValidDefault(field.type, value[field.name])
+      : field.default !== undefined
+  );
 }
 
 /** Whether a value is one of the texts that stand for what JSON has no number for. */
 export function isNotFinite(value: unknown): boolean {
   return value === "NaN" || value === "Infinity" || value === "-Infinity";
-}
-
-/** A field of a JSON object; undefined where it has none of its own. */
-export function ownOf(value: Readonly<Record<string, unknown>>, name: string): unknown {
-  return Object.hasOwn(value, name) ? value[name] : undefined;
-}
-
-/** Whether a number is written without a point and an exponent. */
-function isWhole(value: unknown): boolean {
-  return !/[.eE]/.test(
-    typeof value === "object" && value !== null && "text" in value ? String(value.text) : "",
-  );
 }

@@ -1,5 +1,6 @@
 /** Logical types (Avro specification 1.12): the readable forms of numbers and bytes. */
 
+import { Buffer } from "node:buffer";
 import { WrittenNumber } from "../../core/exact_json.ts";
 import { toHex } from "../../core/hex.ts";
 import { type Long, toLong } from "../../core/long.ts";
@@ -51,14 +52,15 @@ const UUID: Readable<Uint8Array> = {
   show: (bytes) => javaUuid(bytes),
   read(value) {
     if (typeof value !== "string" || !/^[\da-f]{8}(-[\da-f]{4}){3}-[\da-f]{12}$/i.test(value)) return null;
-    return bytesOf(value.replaceAll("-", ""));
+    return Buffer.from(value.replaceAll("-", ""), "hex");
   },
 };
 
 /** `digits` is how many the fraction of a second has. */
 function time(digits: number): Readable<Long> {
+  const { show } = timestamp(digits, "");
   return {
-    show: (count) => count < 0 || count >= DAY_MS * 10 ** (digits - 3) ? null : clock(BigInt(count), digits),
+    show: (count) => count < 0 || count >= DAY_MS * 10 ** (digits - 3) ? null : `${show(count)}`.slice(11),
     read(value) {
       const isTime = typeof value === "string" && /^\d\d:\d\d(:\d\d([.,]\d+)?)?$/.test(value);
       return isTime ? countOf(`1970-01-01T${value}`, digits) : null;
@@ -101,13 +103,6 @@ function dateOf(ms: number): string | null {
   return year >= 0 && year <= 9999 ? date.toISOString() : null;
 }
 
-/** A time of day, counted in parts of a second. */
-function clock(count: bigint, digits: number): string {
-  const second = 10n ** BigInt(digits);
-  const whole = new Date(Number(count / second) * 1000).toISOString().slice(11, 19);
-  return `${whole}.${String(count % second).padStart(digits, "0")}`;
-}
-
 /** A timestamp as fractions of a second since 1970; null when it is invalid, or more precise than the type. */
 function countOf(text: string, digits: number): Long | null {
   const fraction = /[.,](\d{1,9})/.exec(text)?.[1] ?? "";
@@ -144,7 +139,7 @@ function decimal(precision: number, scale: number, size: number | null): Readabl
       const magnitude = unscaled < 0n ? -unscaled - 1n : unscaled;
       const length = size ?? Math.floor(magnitude === 0n ? 0 : magnitude.toString(2).length / 8) + 1;
       if (magnitude >> BigInt(length * 8 - 1) !== 0n) return null;
-      return bytesOf(BigInt.asUintN(length * 8, unscaled).toString(16).padStart(length * 2, "0"));
+      return Buffer.from(BigInt.asUintN(length * 8, unscaled).toString(16).padStart(length * 2, "0"), "hex");
     },
   };
 }
@@ -156,12 +151,6 @@ function unscaledOf(text: string, scale: number): bigint | null {
   const fraction = parts[3] ?? "";
   const shift = scale - fraction.length + Number(parts[4] ?? 0);
   if (shift > MAX_DIGITS) return null;
-  const digits = shift >= 0 ? `${parts[2]}${fraction}${"0".repeat(shift)}` : `${parts[2]}${fraction}`;
-  const kept = shift >= 0 ? digits : digits.slice(0, shift);
-  if (shift < 0 && /[1-9]/.test(digits.slice(shift))) return null;
-  return BigInt(`${parts[1]}${kept === "" ? "0" : kept}`.replace("-", "")) * (parts[1] === "-" ? -1n : 1n);
-}
-
-function bytesOf(hex: string): Uint8Array {
-  return Uint8Array.from({ length: hex.length / 2 }, (_, at) => parseInt(hex.slice(2 * at, 2 * at + 2), 16));
+  const [digits, factor] = [BigInt(`${parts[1]}${parts[2]}${fraction}`), 10n ** BigInt(Math.abs(shift))];
+  return shift >= 0 ? digits * factor : digits % factor === 0n ? digits / factor : null;
 }

@@ -9,7 +9,6 @@ import { definitionOf, printJson, printType } from "./print.ts";
 import {
   type AvroType,
   type Field,
-  isNamed,
   isPrimitive,
   type NamedType,
   nameOf,
@@ -20,9 +19,6 @@ import {
 
 type Fields = Readonly<Record<string, unknown>>;
 type Writable<T> = { -readonly [Name in keyof T]: T[Name] };
-
-/** How many types may contain each other: functions that walk over them recurse as deep. */
-const MAX_DEPTH = 512;
 
 /** Attributes that mean something for one type or another; Avro's library drops them where they mean nothing. */
 const RESERVED = new Set(
@@ -41,15 +37,11 @@ export class Parser {
   readonly #names = new Map<string, NamedType>();
   /** Records whose fields are being parsed. */
   readonly #open = new Set<NamedType>();
-  /** How many types lie in each other below a named type. */
-  readonly #depths = new Map<NamedType, number>();
   /** The error in the first invalid default value; null when there is none. */
   flaw: string | null = null;
 
   parse(text: string): AvroType {
-    const type = this.#type(jsonOf(text), "");
-    this.#depthOf(type);
-    return type;
+    return this.#type(jsonOf(text), "");
   }
 
   #type(json: unknown, namespace: string): AvroType {
@@ -60,6 +52,7 @@ export class Parser {
     }
     const kind = json["type"];
     if (typeof kind !== "string") throw new SchemaError(`No type: ${shown(json)}`);
+    const attributes = attributesOf(json, RESERVED);
     switch (kind) {
       case "record":
       case "error":
@@ -70,22 +63,12 @@ export class Parser {
         return this.#define({ kind, ...this.#head(json, namespace), size: sizeOf(json) });
       case "array":
         if (json["items"] === undefined) throw new SchemaError(`Array has no items type: ${shown(json)}`);
-        return {
-          kind,
-          items: this.#type(json["items"], namespace),
-          attributes: attributesOf(json, RESERVED),
-        };
+        return { kind, items: this.#type(json["items"], namespace), attributes };
       case "map":
         if (json["values"] === undefined) throw new SchemaError(`Map has no values type: ${shown(json)}`);
-        return {
-          kind,
-          values: this.#type(json["values"], namespace),
-          attributes: attributesOf(json, RESERVED),
-        };
+        return { kind, values: this.#type(json["values"], namespace), attributes };
     }
-    return isPrimitive(kind)
-      ? { kind, attributes: attributesOf(json, RESERVED) }
-      : this.#named(kind, namespace);
+    return isPrimitive(kind) ? { kind, attributes } : this.#named(kind, namespace);
   }
 
   /** The type with a name. */
@@ -98,13 +81,8 @@ export class Parser {
 
   #union(json: readonly unknown[], namespace: string): AvroType {
     const branches = json.map((branch) => this.#type(branch, namespace));
-    const names = new Set<string>();
-    for (const branch of branches) {
-      if (branch.kind === "union") throw new SchemaError(`Nested union: ${shown(json)}`);
-      const name = nameOf(branch);
-      if (names.has(name)) throw new SchemaError(`Duplicate in union: ${name}`);
-      names.add(name);
-    }
+    if (branches.some(({ kind }) => kind === "union")) throw new SchemaError(`Nested union: ${shown(json)}`);
+    checkUnique(branches.map(nameOf), (name) => `Duplicate in union: ${name}`);
     return { kind: "union", branches };
   }
 
@@ -123,11 +101,8 @@ export class Parser {
     const own = namespaceOf(record.fullName);
     record.fields = fields.map((field) => this.#field(field, own));
     this.#open.delete(record);
-    const names = new Set<string>();
-    for (const { name } of record.fields) {
-      if (names.has(name)) throw new SchemaError(`Duplicate field ${name} in record ${record.fullName}`);
-      names.add(name);
-    }
+    const names = record.fields.map(({ name }) => name);
+    checkUnique(names, (name) => `Duplicate field ${name} in record ${record.fullName}`);
     for (const field of record.fields) this.flaw ??= flawOf(field);
     return isFirst ? record : this.#define(record);
   }
@@ -181,34 +156,6 @@ export class Parser {
     }
     return known ?? type;
   }
-
-  /** Throws for types that lie in each other too deep; one that contains itself counts once. */
-  #depthOf(type: AvroType, above = 0): number {
-    if (above > MAX_DEPTH) throw new SchemaError(`The schema is nested deeper than ${MAX_DEPTH} levels`);
-    const inner = (types: readonly AvroType[]) =>
-      types.reduce((depth, one) => Math.max(depth, this.#depthOf(one, above + 1)), 0) + 1;
-    if (!isNamed(type)) {
-      return inner(
-        type.kind === "array"
-          ? [type.items]
-          : type.kind === "map"
-          ? [type.values]
-          : type.kind === "union"
-          ? type.branches
-          : [],
-      );
-    }
-    let depth = this.#depths.get(type);
-    if (depth === undefined) {
-      this.#depths.set(type, 0);
-      depth = inner(type.kind === "record" ? type.fields.map((field) => field.type) : []);
-      this.#depths.set(type, depth);
-    }
-    if (above + depth > MAX_DEPTH) {
-      throw new SchemaError(`The schema is nested deeper than ${MAX_DEPTH} levels`);
-    }
-    return depth;
-  }
 }
 
 /** Files of schemas may have comments, as in Java. */
@@ -245,6 +192,12 @@ function checkName(name: string): void {
   if (!NAME.test(name)) throw new SchemaError(`Illegal character in: ${name}`);
 }
 
+function checkUnique(names: readonly string[], problemOf: (name: string) => string): void {
+  const seen = new Set<string>();
+  const duplicate = names.find((name) => seen.size === seen.add(name).size);
+  if (duplicate !== undefined) throw new SchemaError(problemOf(duplicate));
+}
+
 function docOf(json: Fields): string | null {
   return typeof json["doc"] === "string" ? json["doc"] : null;
 }
@@ -265,17 +218,15 @@ function attributesOf(json: Fields, reserved: ReadonlySet<string>): ReadonlyMap<
 function symbolsOf(json: Fields): { readonly symbols: readonly string[]; readonly default: string | null } {
   const symbols = json["symbols"];
   if (!Array.isArray(symbols)) throw new SchemaError(`Enum has no symbols: ${shown(json)}`);
-  const known = new Set<string>();
   for (const symbol of symbols) {
     if (typeof symbol !== "string") {
       throw new SchemaError(`Enum symbol is not a string: ${shown(symbol)}`);
     }
     checkName(symbol);
-    if (known.has(symbol)) throw new SchemaError(`Duplicate enum symbol: ${symbol}`);
-    known.add(symbol);
   }
+  checkUnique(symbols, (symbol) => `Duplicate enum symbol: ${symbol}`);
   const fallback = typeof json["default"] === "string" ? json["default"] : null;
-  if (fallback !== null && !known.has(fallback)) {
+  if (fallback !== null && !symbols.includes(fallback)) {
     throw new SchemaError(
       `The Enum Default: ${fallback} is not in the enum symbol set: [${symbols.join(", ")}]`,
     );

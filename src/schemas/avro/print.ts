@@ -67,7 +67,7 @@ class Printer {
       this.#known.add(type.fullName);
       return this.definition(type, namespace);
     }
-    const attributes = this.#attributes(type.attributes, type.attributes.has("logicalType"));
+    const attributes = this.#attributes(type.attributes);
     if (type.kind === "array") {
       return `{"type":"array","items":${this.type(type.items, namespace)}${attributes}}`;
     }
@@ -90,7 +90,7 @@ class Printer {
     } else if (type.kind === "fixed") text += `,"size":${type.size}`;
     else text += `,"symbols":${JSON.stringify(type.symbols)}`;
     if (type.kind === "enum" && type.default !== null) text += `,"default":${JSON.stringify(type.default)}`;
-    text += this.#attributes(type.attributes, type.attributes.has("logicalType"));
+    text += this.#attributes(type.attributes);
     return `${text}${this.#aliases(type.aliases.map((alias) => shortName(alias, namespace)))}}`;
   }
 
@@ -110,7 +110,7 @@ class Printer {
     return `,"aliases":${JSON.stringify(this.#order === "sorted" ? [...aliases].sort() : aliases)}`;
   }
 
-  #attributes(attributes: Attributes, isLogical: boolean): string {
+  #attributes(attributes: Attributes, isLogical = attributes.has("logicalType")): string {
     const first = isLogical && this.#order === "sorted" ? LOGICAL_ATTRIBUTES : [];
     const entries = [
       ...first.filter((name) => attributes.has(name)).map((name) => [name, attributes.get(name)] as const),

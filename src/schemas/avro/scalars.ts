@@ -1,5 +1,6 @@
 /** Values of primitive types: their bytes in Avro, and their JSON. */
 
+import { Buffer } from "node:buffer";
 import { longOf, plainNumber, printExact, WrittenNumber } from "../../core/exact_json.ts";
 import { isNotFinite } from "./defaults.ts";
 import { readableBytes, readableNumber } from "./logical.ts";
@@ -7,12 +8,13 @@ import { type AvroType, type EnumType, type FixedType, nameOf, type PrimitiveTyp
 
 export type ScalarType = PrimitiveType | EnumType | FixedType;
 
-const MAX_INT = 2 ** 31 - 1;
-
 /** The name of a type in messages. */
 export function describe(type: AvroType): string {
   if (type.kind === "union") return type.branches.map(describe).join(" or ");
   const logical = type.attributes.get("logicalType");
+  if (logical === "decimal" && (type.kind === "bytes" || type.kind === "fixed") && !readableBytes(type)) {
+    return `${nameOf(type)} (not a decimal: Avro ignores one with an invalid precision or a scale above it)`;
+  }
   return typeof logical === "string" ? `${nameOf(type)} (${logical})` : nameOf(type);
 }
 
@@ -29,9 +31,7 @@ export function storedOf(type: ScalarType, value: unknown, isDefault = false) {
     case "int":
     case "long": {
       const stored = (isDefault ? null : readableNumber(type)?.read(value)) ?? longOf(value);
-      return stored === null || (type.kind === "int" && (stored < -MAX_INT - 1 || stored > MAX_INT))
-        ? undefined
-        : stored;
+      return stored === null || (type.kind === "int" && stored !== (Number(stored) | 0)) ? undefined : stored;
     }
     case "float":
     case "double": {
@@ -51,8 +51,9 @@ export function storedOf(type: ScalarType, value: unknown, isDefault = false) {
     case "fixed": {
       const readable = isDefault ? null : readableBytes(type);
       if (readable !== null) return readable.read(value) ?? undefined;
-      const bytes = typeof value === "string" ? bytesOfText(value) : null;
-      return bytes === null || (type.kind === "fixed" && bytes.length !== type.size) ? undefined : bytes;
+      // Each character stands for one byte.
+      if (typeof value !== "string" || /[\u0100-\uffff]/.test(value)) return undefined;
+      return type.kind === "fixed" && value.length !== type.size ? undefined : Buffer.from(value, "latin1");
     }
   }
 }
@@ -79,15 +80,4 @@ export function shortestFloat(float: number): number {
     if (Math.fround(short) === float) return short;
   }
   return float;
-}
-
-/** Null where a character is none of a byte. */
-function bytesOfText(text: string): Uint8Array | null {
-  const bytes = new Uint8Array(text.length);
-  for (let at = 0; at < text.length; at++) {
-    const code = text.charCodeAt(at);
-    if (code > 0xff) return null;
-    bytes[at] = code;
-  }
-  return bytes;
 }

@@ -4,9 +4,9 @@
  */
 
 import { isFields } from "../../core/exact_json.ts";
-import { isValidDefault, ownOf } from "./defaults.ts";
+import { isValidDefault } from "./defaults.ts";
 import { storedOf } from "./scalars.ts";
-import { type AvroType, nameOf, type RecordType, type UnionType } from "./types.ts";
+import { type AvroType, type Field, nameOf, type RecordType, type UnionType } from "./types.ts";
 
 export interface Choice {
   /** The place of the branch in the union. */
@@ -33,7 +33,7 @@ export function closestChoice(union: UnionType, value: unknown): Choice | undefi
   const named = names.length === 1 ? union.branches.findIndex((branch) => nameOf(branch) === names[0]) : -1;
   if (named >= 0) return { index: named, value: value[names[0]!] };
   const known = union.branches.map((branch) =>
-    branch.kind === "record" ? names.filter((name) => shapeOf(branch).names.has(name)).length : -1
+    branch.kind === "record" ? givenFields(branch, value).length : -1
   );
   const most = known.reduce((a, b) => Math.max(a, b), -1);
   return most < 0 ? undefined : { index: known.indexOf(most), value };
@@ -71,12 +71,9 @@ function mayBe(type: AvroType, value: unknown): boolean {
       return Array.isArray(value);
     case "map":
       return isFields(value);
-    case "record": {
-      if (!isFields(value)) return false;
-      const { names, required } = shapeOf(type);
-      return required.every((name) => ownOf(value, name) !== undefined) &&
-        Object.keys(value).every((name) => names.has(name));
-    }
+    case "record":
+      return isFields(value) && givenFields(type, value).length === Object.keys(value).length &&
+        type.fields.every((field) => field.default !== undefined || Object.hasOwn(value, field.name));
     case "union":
       return false;
     default:
@@ -84,19 +81,6 @@ function mayBe(type: AvroType, value: unknown): boolean {
   }
 }
 
-interface Shape {
-  readonly names: ReadonlySet<string>;
-  /** The names of fields without a default. */
-  readonly required: readonly string[];
-}
-
-const shapes = new WeakMap<RecordType, Shape>();
-
-function shapeOf(type: RecordType): Shape {
-  let shape = shapes.get(type);
-  if (shape === undefined) {
-    const required = type.fields.filter((field) => field.default === undefined).map((field) => field.name);
-    shapes.set(type, shape = { names: new Set(type.fields.map((field) => field.name)), required });
-  }
-  return shape;
+export function givenFields(type: RecordType, value: object): readonly Field[] {
+  return type.fields.filter(({ name }) => Object.hasOwn(value, name));
 }

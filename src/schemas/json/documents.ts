@@ -1,5 +1,6 @@
 /** The JSON documents that a schema consists of, and where the references between them lead. */
 
+import { unescape } from "node:querystring";
 import { isFields } from "../../core/exact_json.ts";
 import { SchemaError } from "../schema.ts";
 import { metaSchema } from "./keywords.ts";
@@ -33,11 +34,8 @@ function draftOf(document: unknown): Draft {
 }
 
 function resolve(base: string, reference: string): string {
-  try {
-    return new URL(reference, base).href;
-  } catch {
-    return reference; // nothing can be relative to a URN
-  }
+  // Nothing can be relative to a URN.
+  return URL.canParse(reference, base) ? new URL(reference, base).href : reference;
 }
 
 export class Documents {
@@ -75,7 +73,7 @@ export class Documents {
     }
     const hash = reference.indexOf("#");
     const uri = hash < 0 ? reference : reference.slice(0, hash);
-    const fragment = hash < 0 ? "" : decoded(reference.slice(hash + 1));
+    const fragment = hash < 0 ? "" : unescape(reference.slice(hash + 1));
     const document = uri === "" ? this.#identified.get(from.base) : this.#document(uri, from.base);
     if (document === undefined) {
       throw new SchemaError(`"${reference}" refers to a schema that is not among the references`);
@@ -142,13 +140,5 @@ export class Documents {
       if (!DATA.has(name)) this.#index({ ...place, schema: value });
     }
     return place;
-  }
-}
-
-function decoded(fragment: string): string {
-  try {
-    return decodeURIComponent(fragment);
-  } catch {
-    return fragment;
   }
 }

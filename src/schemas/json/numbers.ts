@@ -1,5 +1,31 @@
-/** Whether a number is a multiple of another one. Numbers such as 0.1 are not exact, and neither is their quotient. */
-export function isMultiple(number: number, of: number): boolean {
-  const times = number / of;
-  return Math.abs(times - Math.round(times)) <= 1e-9 * Math.max(1, Math.abs(times) * 1e-6);
+/** The checker compares numbers as doubles, and from 2^53 on several integers are the same double. */
+
+const STRING_OR_NUMBER = /"[^"\\]*(?:\\.[^"\\]*)*"|[\d.][\d.eE+-]*/g;
+
+/** The magnitudes from 2^53 on in a JSON text. */
+export function largeNumbersIn(json: string): bigint[] {
+  return (json.match(STRING_OR_NUMBER) ?? []).flatMap((token) => magnitudeOf(token) ?? []);
+}
+
+function magnitudeOf(token: string): bigint | undefined {
+  const number = Number(token);
+  if (number >= 2 ** 53 && number < Infinity) return BigInt(/^\d+$/.test(token) ? token : number);
+  return undefined;
+}
+
+/**
+ * Replaces the large numbers of data and schema by different doubles in the same order, and back in a message. Null when
+ * they are different doubles already.
+ */
+export function standInsFor(json: string, ofSchema: readonly bigint[]) {
+  if (!/\d{16}/.test(json)) return null;
+  const sorted = [...new Set([...ofSchema, ...largeNumbersIn(json)])].sort((a, b) => a < b ? -1 : 1);
+  if (new Set(sorted.map(Number)).size === sorted.length) return null;
+  const standIns = new Map<unknown, string>(sorted.map((one, rank) => [one, String(2 ** 53 + 2 * rank)]));
+  return {
+    put: (text: string) =>
+      text.replace(STRING_OR_NUMBER, (token) => standIns.get(magnitudeOf(token)) ?? token),
+    takeBack: (text: string) =>
+      text.replace(/\d{16}/g, (one) => `${sorted[(Number(one) - 2 ** 53) / 2] ?? one}`),
+  };
 }

@@ -18,9 +18,6 @@ export type Subschema = boolean | Fields;
 /** The definitions that a schema consists of; the first one is the schema itself. */
 export type Definitions = readonly Subschema[];
 
-/** How many schemas another one may refer to, directly or not. */
-const MAX_DEFINITIONS = 10_000;
-
 /** How many references may lead to each other. More of them are a circle. */
 const MAX_HOPS = 100;
 
@@ -53,9 +50,6 @@ class Unifier {
     const known = byScope.get(scope);
     if (known !== undefined) return known;
     const number = this.#waiting.push({ place, path }) - 1;
-    if (number === MAX_DEFINITIONS) {
-      throw new SchemaError(`it refers to more than ${MAX_DEFINITIONS} schemas`);
-    }
     this.#numbers.set(place.schema, byScope.set(scope, number));
     return number;
   }

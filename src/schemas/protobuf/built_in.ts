@@ -1,37 +1,18 @@
 /** Schemas that need no reference in any registry: Google's well-known types, and Confluent's types. */
 
 import type { DescFile } from "@bufbuild/protobuf";
-import {
-  file_google_protobuf_any,
-  file_google_protobuf_api,
-  file_google_protobuf_descriptor,
-  file_google_protobuf_duration,
-  file_google_protobuf_empty,
-  file_google_protobuf_field_mask,
-  file_google_protobuf_source_context,
-  file_google_protobuf_struct,
-  file_google_protobuf_timestamp,
-  file_google_protobuf_type,
-  file_google_protobuf_wrappers,
-} from "@bufbuild/protobuf/wkt";
+import * as wellKnown from "@bufbuild/protobuf/wkt";
 
 import { GOOGLE_TYPES } from "./google_types.ts";
 
+const NAMES = "any api descriptor duration empty field_mask source_context struct timestamp type wrappers";
+
 /** By the names that imports have. */
 export const builtInFiles: ReadonlyMap<string, DescFile> = new Map(
-  [
-    file_google_protobuf_any,
-    file_google_protobuf_api,
-    file_google_protobuf_descriptor,
-    file_google_protobuf_duration,
-    file_google_protobuf_empty,
-    file_google_protobuf_field_mask,
-    file_google_protobuf_source_context,
-    file_google_protobuf_struct,
-    file_google_protobuf_timestamp,
-    file_google_protobuf_type,
-    file_google_protobuf_wrappers,
-  ].map((file) => [file.proto.name, file]),
+  NAMES.split(" ").map((name) => [
+    `google/protobuf/${name}.proto`,
+    wellKnown[`file_google_protobuf_${name}` as "file_google_protobuf_any"],
+  ]),
 );
 
 const DECIMAL = `syntax = "proto3";
@@ -40,7 +21,9 @@ message Decimal { bytes value = 1; uint32 precision = 2; int32 scale = 3; }`;
 
 /** The texts of the same and of Confluent's .proto files. */
 export const builtInTexts: ReadonlyMap<string, string> = new Map([
-  ...GOOGLE_TYPES,
+  ...Object.entries(GOOGLE_TYPES).map(([name, types]) =>
+    [`google/type/${name}.proto`, `syntax = "proto3"; package google.type; ${types}`] as const
+  ),
   [
     "confluent/meta.proto",
     `syntax = "proto3";

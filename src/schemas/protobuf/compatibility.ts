@@ -45,10 +45,7 @@ const ENCODINGS: readonly (readonly Type[])[] = [
 ];
 
 export function incompatibilities(reader: DescFile, writer: DescFile): readonly Incompatibility[] {
-  const comparison = new Comparison(reader, writer);
-  comparison.packages();
-  comparison.messages("#", reader.messages, writer.messages);
-  return comparison.found;
+  return new Comparison(reader, writer).found;
 }
 
 class Comparison {
@@ -61,14 +58,12 @@ class Comparison {
   constructor(reader: DescFile, writer: DescFile) {
     this.#reader = reader;
     this.#writer = writer;
+    // Another package renames generated code and the record's subject. Packages of imports may change.
+    if (reader.proto.package !== writer.proto.package) this.#add("PACKAGE_CHANGED", "#/");
+    this.#messages("#", reader.messages, writer.messages);
   }
 
-  /** Generated code has another name, and so has the record's subject. Packages of imports may change. */
-  packages(): void {
-    if (this.#reader.proto.package !== this.#writer.proto.package) this.#add("PACKAGE_CHANGED", "#/");
-  }
-
-  messages(path: string, readers: readonly DescMessage[], writers: readonly DescMessage[]): void {
+  #messages(path: string, readers: readonly DescMessage[], writers: readonly DescMessage[]): void {
     const byName = new Map(readers.map((message) => [message.name, message]));
     for (const writer of writers) {
       const reader = byName.get(writer.name);
@@ -78,9 +73,8 @@ class Comparison {
   }
 
   #message(path: string, reader: DescMessage, writer: DescMessage): void {
-    const readers = new Map(reader.fields.map((field) => [field.number, field]));
-    const writers = new Map(writer.fields.map((field) => [field.number, field]));
-    this.#oneofs(path, { reader, writer, writers });
+    const [readers, writers] = [byNumber(reader), byNumber(writer)];
+    this.#oneofs(path, reader, writer);
     for (const [number, field] of writers) {
       const read = readers.get(number);
       if (read !== undefined) this.#field(pathOf(path, read), read, field);
@@ -89,11 +83,12 @@ class Comparison {
     for (const [number, field] of readers) {
       if (isRequired(field) && !writers.has(number)) this.#add("REQUIRED_FIELD_ADDED", pathOf(path, field));
     }
-    this.messages(path, reader.nestedMessages, writer.nestedMessages);
+    this.#messages(path, reader.nestedMessages, writer.nestedMessages);
   }
 
   /** A reader keeps one field of a oneof, so a writer must not have written two of them together. */
-  #oneofs(path: string, { reader, writer, writers }: Messages): void {
+  #oneofs(path: string, reader: DescMessage, writer: DescMessage): void {
+    const writers = byNumber(writer);
     for (const oneof of reader.oneofs) {
       const written = oneof.fields.flatMap(({ number }) => writers.get(number) ?? []);
       if (new Set(written.map((field) => field.oneof ?? field)).size < 2) continue;
@@ -103,7 +98,7 @@ class Comparison {
         `${path}/${oneof.name}`,
       );
     }
-    const kept = new Set(reader.fields.map(({ number }) => number));
+    const kept = byNumber(reader);
     for (const { name, fields } of writer.oneofs) {
       const removed = fields.filter(({ number }) => !kept.has(number));
       // A oneof may go as a whole, as in Confluent's registry.
@@ -115,16 +110,13 @@ class Comparison {
   #field(path: string, reader: DescField, writer: DescField): void {
     if (reader.fieldKind === "map" && writer.fieldKind === "map") {
       this.#value(path, { type: reader.mapKey }, { type: writer.mapKey });
-      this.#value(path, mapValue(reader), mapValue(writer));
+      this.#value(path, valueOf(reader), valueOf(writer));
     } else if (reader.fieldKind === "map" || writer.fieldKind === "map") {
       this.#add("FIELD_KIND_CHANGED", path);
     } else {
       const found = this.found.length;
-      const type = reader.proto.type;
-      this.#value(path, { type, message: reader.message }, {
-        type: writer.proto.type,
-        message: writer.message,
-      });
+      const { type } = reader.proto;
+      this.#value(path, valueOf(reader), valueOf(writer));
       const labels = [labelOf(reader), labelOf(writer)];
       const isNumber = reader.message === undefined && type !== Type.STRING && type !== Type.BYTES;
       if (isNumber && found === this.found.length && !labels.includes(null) && labels[0] !== labels[1]) {
@@ -163,10 +155,8 @@ class Comparison {
   }
 }
 
-interface Messages {
-  readonly reader: DescMessage;
-  readonly writer: DescMessage;
-  readonly writers: ReadonlyMap<number, DescField>;
+function byNumber({ fields }: DescMessage): ReadonlyMap<number, DescField> {
+  return new Map(fields.map((field) => [field.number, field]));
 }
 
 /** A field, or the key or value of a map. */
@@ -175,8 +165,8 @@ interface Value {
   readonly message?: DescMessage | undefined;
 }
 
-function mapValue(field: DescField & { readonly fieldKind: "map" }): Value {
-  return { type: field.scalar ?? Type.ENUM, message: field.message };
+function valueOf({ fieldKind, scalar, proto, message }: DescField): Value {
+  return { type: fieldKind === "map" ? scalar ?? Type.ENUM : proto.type, message };
 }
 
 function encodingOf(type: Type | ScalarType): Type | ScalarType {

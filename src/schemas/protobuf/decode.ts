@@ -1,10 +1,10 @@
 /**
- * From Protobuf's binary encoding to its JSON mapping. The library gives up a whole message for one field that it
- * cannot show, and takes several times as long (scripts/bench/schemas.ts). It is left the rare types.
+ * From Protobuf's binary encoding to its JSON mapping, on top of the library's reader of wire values. Its `fromBinary`
+ * misreads a field with an unexpected wire type, and its `toJson` rejects a whole message for one field that it cannot
+ * show. Together they are also slower, so they only get the rare types.
  */
 
 import {
-  type DescEnum,
   type DescField,
   type DescMessage,
   fromBinary,
@@ -12,229 +12,283 @@ import {
   ScalarType as Scalar,
   toJson,
 } from "@bufbuild/protobuf";
+import { BinaryReader, WireType } from "@bufbuild/protobuf/wire";
 import { AnySchema, FeatureSet_FieldPresence as Presence, isWrapperDesc } from "@bufbuild/protobuf/wkt";
 
 import { toBase64 } from "../../core/base64.ts";
 import type { ByteReader } from "../../core/byte_reader.ts";
 import { concatenate } from "../../core/byte_writer.ts";
 import { messageOf } from "../../core/errors.ts";
+import { decodeUtf8 } from "../../core/utf8.ts";
 import type { JsonOutput } from "../json_output.ts";
-import { numberOf, type Span, spansOf, type WireField } from "./wire.ts";
 
 /** Well-known types with a JSON form of their own. */
 const SPECIAL = /^google\.protobuf\.(?:Timestamp|Duration|FieldMask|Struct|Value|ListValue)$/;
-const LONGS = [Scalar.INT64, Scalar.UINT64, Scalar.SINT64, Scalar.FIXED64, Scalar.SFIXED64];
 const VALID = { isBreach: false };
 
+/** One occurrence of a field in the data. */
+type Range = Readonly<Record<"from" | "to", number>>;
+type Ranges = readonly Range[];
+
+const EMPTY: Range = { from: 0, to: 0 };
+
 /** A field, or the key or value of a map. */
-interface Field extends WireField {
-  readonly declared: DescField;
-  readonly message: DescMessage | undefined;
-  readonly enum: DescEnum | undefined;
+interface Field extends Pick<DescField, "number" | "oneof" | "message" | "enum" | "fieldKind" | "presence"> {
+  readonly jsonName: string;
+  readonly isStrictText: boolean;
+  /** Undefined for a message or a map; an enum is an int32. */
+  readonly scalar: Scalar | undefined;
+  /** The reader's method for a number or a boolean. */
+  readonly read: "double" | "int64" | "bool";
+  readonly wireType: WireType;
   /** A comma, its name and a colon. */
   readonly label: string;
-  /** For a map: the key and the value, by their numbers. */
-  readonly entry: ReadonlyMap<number, Field> | null;
+  /** The key and the value of a map. */
+  readonly entry: Layout | null;
 }
 
-type Spans = readonly Span<Field>[];
-
-interface Plan {
-  readonly form: "fields" | "wrapper" | "any" | "library";
+interface Layout {
   /** In the order of their numbers. */
   readonly fields: readonly Field[];
-  readonly byNumber: ReadonlyMap<number, Field>;
+  readonly indexByNumber: ReadonlyMap<number, number>;
 }
 
-function planOf(type: DescMessage): Plan {
-  const fields = type.fields.map(fieldOf).sort((a, b) => a.number - b.number);
-  const isRare = SPECIAL.test(type.typeName) || type.proto.extensionRange.length > 0;
-  const form = type.typeName === AnySchema.typeName
-    ? "any"
-    : isRare
-    ? "library"
-    : isWrapperDesc(type)
-    ? "wrapper"
-    : "fields";
-  return { form, fields, byNumber: new Map(fields.map((field) => [field.number, field])) };
+function layoutOf(fields: Field[]): Layout {
+  fields.sort((a, b) => a.number - b.number);
+  return { fields, indexByNumber: new Map(fields.map(({ number }, index) => [number, index])) };
 }
 
-function fieldOf(declared: DescField): Field {
-  const { number, oneof, message, fieldKind } = declared;
-  const field: Field = {
-    ...{
-      declared,
-      number,
-      oneof,
-      message,
-      enum: declared.enum,
-      isRepeated: fieldKind === "list",
-      entry: null,
-    },
-    scalar: declared.enum === undefined ? declared.scalar : Scalar.INT32,
-    label: `,${JSON.stringify(declared.jsonName)}:`,
+function fieldOf(declared: DescField, part: Partial<Field> = {}): Field {
+  const { number, oneof, message, enum: symbols, fieldKind, scalar: own } = { ...declared, ...part };
+  const scalar = fieldKind === "map" ? undefined : symbols === undefined ? own : Scalar.INT32;
+  const read = Scalar[scalar ?? Scalar.BYTES].toLowerCase() as Field["read"];
+  const entry = declared.fieldKind !== "map" || fieldKind !== "map" ? null : layoutOf([
+    fieldOf(declared, { number: 1, fieldKind: "scalar", scalar: declared.mapKey, enum: undefined }),
+    fieldOf(declared, { number: 2, fieldKind: declared.mapKind }),
+  ]);
+  const { presence, jsonName, utf8Validation: isStrictText } = declared;
+  const written = {
+    jsonName,
+    label: `,${JSON.stringify(jsonName)}:`,
+    read,
+    wireType: wireTypeOf(read),
+    entry,
   };
-  if (fieldKind !== "map") return field;
-  const key = { ...field, number: 1, scalar: declared.mapKey, message: undefined, enum: undefined };
-  return { ...field, scalar: undefined, entry: new Map([[1, key], [2, { ...field, number: 2 }]]) };
+  return { number, oneof, message, enum: symbols, fieldKind, presence, scalar, isStrictText, ...written };
 }
 
-export class Decoder {
-  readonly #types: Registry;
-  readonly #plans = new Map<DescMessage, Plan>();
-  #output!: JsonOutput;
+function wireTypeOf(scalar: string): WireType {
+  if (/string|bytes/.test(scalar)) return WireType.LengthDelimited;
+  if (/double|fixed64/.test(scalar)) return WireType.Bit64;
+  return /float|fixed32/.test(scalar) ? WireType.Bit32 : WireType.Varint;
+}
 
-  /** `types` has what an Any may hold. */
-  constructor(types: Registry) {
-    this.#types = types;
+function formOf(type: DescMessage): "any" | "library" | "wrapper" | "fields" {
+  if (type.typeName === AnySchema.typeName) return "any";
+  if (SPECIAL.test(type.typeName) || type.proto.extensionRange.length > 0) return "library";
+  return isWrapperDesc(type) ? "wrapper" : "fields";
+}
+
+const layouts = new WeakMap<DescMessage, Layout & { readonly form: ReturnType<typeof formOf> }>();
+
+/** The state of the record that is being decoded. A new reader for each record would cost more than its decoding. */
+let bytes: Uint8Array = new Uint8Array(0);
+let reader = new BinaryReader(bytes);
+let output: JsonOutput;
+let types: Registry;
+
+/** Writes the JSON of a message. `registry` has the types that an Any may hold. */
+export function decodeMessage(type: DescMessage, registry: Registry, data: ByteReader, to: JsonOutput): void {
+  if (data.bytes !== bytes) reader = new BinaryReader(bytes = data.bytes);
+  output = to;
+  types = registry;
+  writeMessage(type, [{ from: data.position, to: data.end }]);
+}
+
+/** Several occurrences of a message are merged. */
+function writeMessage(type: DescMessage, ranges: Ranges): void {
+  let layout = layouts.get(type);
+  if (layout === undefined) {
+    layouts.set(type, layout = { ...layoutOf(type.fields.map((one) => fieldOf(one))), form: formOf(type) });
   }
+  if (layout.form === "library" && writeByLibrary(type, ranges)) return;
+  const found = findFields(layout, ranges);
+  if (layout.form === "any") writeAny(found[0]?.at(-1), found[1]?.at(-1));
+  else if (layout.form === "wrapper") writeValue(layout.fields[0]!, found[0]);
+  else writeFields(layout.fields, found);
+}
 
-  decode(type: DescMessage, { bytes, position, end }: ByteReader, output: JsonOutput): void {
-    this.#output = output;
-    this.#message(type, bytes, position, end);
-  }
-
-  #message(type: DescMessage, data: Uint8Array, from: number, to: number): void {
-    let plan = this.#plans.get(type);
-    if (plan === undefined) this.#plans.set(type, plan = planOf(type));
-    if (plan.form === "any") return this.#any(data.subarray(from, to));
-    if (plan.form === "library" && this.#byLibrary(type, data.subarray(from, to))) return;
-    const spans = spansOf(plan.byNumber, { data, from, to }, this.#output);
-    if (plan.form === "wrapper") this.#single(plan.fields[0]!, data, spans, 0, spans.length);
-    else this.#fields(plan.fields, data, spans);
-  }
-
-  #fields(fields: readonly Field[], data: Uint8Array, spans: Spans): void {
-    const output = this.#output;
-    const start = output.position;
-    let at = 0;
-    for (const field of fields) {
-      const first = at;
-      const { presence, jsonName } = field.declared;
-      while (at < spans.length && spans[at]!.field === field) at++;
-      if (at === first && (presence !== Presence.IMPLICIT || output.purpose === "check")) {
-        if (presence === Presence.LEGACY_REQUIRED) output.remark(`the required field ${jsonName} is missing`);
+/** The ranges of each field, by its index. Only the last member of a oneof stays. */
+function findFields({ fields, indexByNumber }: Layout, ranges: Ranges): readonly (Ranges | undefined)[] {
+  const found = new Array<Range[] | undefined>(fields.length);
+  for (const { from, to } of ranges) {
+    for (reader.pos = from; reader.pos < to;) {
+      const tag = reader.uint32();
+      const number = tag >>> 3 || output.path.fail("a field has the number 0");
+      const wireType = tag & 7;
+      const range = skipValue(wireType);
+      if (reader.pos > to) {
+        output.path.fail(`field ${number} ends ${reader.pos - to} bytes after its message`);
+      }
+      const index = indexByNumber.get(number);
+      if (index === undefined) {
+        output.remark(`field ${number} is not in the schema and is skipped`, VALID);
         continue;
       }
-      output.json(field.label);
-      output.enter(jsonName);
-      if (field.isRepeated) this.#list(data, spans.slice(first, at));
-      else if (field.entry !== null) this.#map(field.entry, data, spans.slice(first, at));
-      else this.#single(field, data, spans, first, at);
-      output.path.leave();
-    }
-    if (output.position === start) output.json(",");
-    // The first comma becomes the opening brace.
-    output.buffer[start] = 0x7b;
-    output.json("}");
-  }
-
-  /** The last value of a field counts, and those of a message are merged. Without any it has its zero value. */
-  #single(field: Field, data: Uint8Array, spans: Spans, first: number, end: number): void {
-    if (field.message !== undefined && end - first > 1) {
-      const whole = concatenate(spans.slice(first, end).map(({ from, to }) => data.subarray(from, to)));
-      this.#value(field, whole, 0, whole.length);
-    } else if (end > first) this.#value(field, data, spans[end - 1]!.from, spans[end - 1]!.to);
-    else this.#value(field, data, 0, 0);
-  }
-
-  #list(data: Uint8Array, spans: Spans): void {
-    const output = this.#output;
-    spans.forEach(({ field, from, to }, index) => {
-      output.json(index === 0 ? "[" : ",");
-      output.enter(index);
-      this.#value(field, data, from, to);
-      output.path.leave();
-    });
-    output.json(spans.length === 0 ? "[]" : "]");
-  }
-
-  #map(entry: ReadonlyMap<number, Field>, data: Uint8Array, spans: Spans): void {
-    const output = this.#output;
-    const [key, value] = [entry.get(1)!, entry.get(2)!];
-    const values = new Map<string, Spans>();
-    const start = output.position;
-    for (const { from, to } of spans) {
-      const parts = spansOf(entry, { data, from, to }, output);
-      const keys = parts.filter(({ field }) => field === key).length;
-      this.#single(key, data, parts, 0, keys);
-      const text = output.textFrom(start);
-      values.set(
-        key.scalar === Scalar.STRING ? text : `"${text.replace(/"|\\ud800/g, "")}"`,
-        parts.slice(keys),
-      );
-      output.position = start;
-    }
-    for (const [name, parts] of values) {
-      output.json(`${output.position === start ? "{" : ","}${name}:`);
-      output.enter(name.slice(1, -1));
-      this.#single(value, data, parts, 0, parts.length);
-      output.path.leave();
-    }
-    output.json(values.size === 0 ? "{}" : "}");
-  }
-
-  #value(
-    { message, scalar, enum: symbols, declared }: Field,
-    data: Uint8Array,
-    from: number,
-    to: number,
-  ): void {
-    const output = this.#output;
-    if (scalar === undefined) return this.#message(message!, data, from, to);
-    if (scalar === Scalar.BYTES) return output.json(`"${toBase64(data.subarray(from, to))}"`);
-    if (scalar === Scalar.STRING) {
-      if (!output.string(data, from, to)) {
-        output.remark("the text is not UTF-8", { isBreach: declared.utf8Validation });
+      const field = fields[index]!;
+      const isPacked = wireType === WireType.LengthDelimited && field.fieldKind === "list";
+      const isGroup = wireType === WireType.StartGroup && field.scalar === undefined;
+      if (wireType !== field.wireType && !isPacked && !isGroup) {
+        output.remark(`field ${number} has wire type ${wireType}; expected ${field.wireType}`);
+        continue;
       }
-      return;
+      field.oneof?.fields.forEach((other) => {
+        if (other.number !== number) found[indexByNumber.get(other.number)!] = undefined;
+      });
+      if (found[index]?.push(range) === undefined) found[index] = [range];
     }
-    const value = numberOf(scalar, data, from, to);
-    if (symbols?.typeName === "google.protobuf.NullValue") output.json("null");
-    else if (symbols !== undefined) {
-      output.json(JSON.stringify(symbols.value[Number(value)]?.jsonName ?? value));
-    } else if (scalar === Scalar.BOOL) output.json(value === 0 ? "false" : "true");
-    else if (!LONGS.includes(scalar)) output.json(Number.isFinite(value) ? `${value}` : `"${value}"`);
-    else if (output.purpose === "value") output.long(value);
-    else output.json(`"${value}"`);
   }
+  return found;
+}
 
-  /** A message of a type that the schema does not import is shown as base64. */
-  #any(data: Uint8Array): void {
-    const output = this.#output;
-    const { typeUrl, value } = fromBinary(AnySchema, data);
-    if (typeUrl === "" && value.length === 0) return output.json("{}");
-    const type = this.#types.getMessage(typeUrl.slice(typeUrl.lastIndexOf("/") + 1));
-    const isNested = type === undefined || SPECIAL.test(type.typeName) || isWrapperDesc(type) ||
-      type.typeName === AnySchema.typeName;
-    output.json(`{"@type":${JSON.stringify(typeUrl)}${isNested ? ',"value":' : ""}`);
-    const start = output.position;
-    if (type === undefined) {
-      output.remark(
-        `the schema does not import the type "${typeUrl.slice(0, 200)}"; its value is base64`,
-        VALID,
-      );
-      return output.json(`"${toBase64(value)}"}`);
+/** Returns the range of the value, without its length or the end tag of its group. */
+function skipValue(wireType: WireType): Range {
+  const from = reader.pos;
+  if (wireType === WireType.LengthDelimited) {
+    const length = reader.uint32();
+    return { from: reader.pos, to: reader.pos += length };
+  }
+  while (wireType === WireType.StartGroup) {
+    const [end, [number, inner]] = [reader.pos, reader.tag()];
+    if (inner === WireType.EndGroup) return { from, to: end };
+    reader.skip(inner, number);
+  }
+  if (wireType === WireType.Varint) reader.uint32();
+  else if (wireType === WireType.Bit64) reader.pos += 8;
+  else if (wireType === WireType.Bit32) reader.pos += 4;
+  else output.path.fail(`wire type ${wireType} is invalid here`);
+  return { from, to: reader.pos };
+}
+
+function writeFields(fields: readonly Field[], found: readonly (Ranges | undefined)[]): void {
+  const start = output.position;
+  for (let index = 0; index < fields.length; index++) {
+    const field = fields[index]!;
+    const { presence, jsonName } = field;
+    if (found[index] === undefined && (presence !== Presence.IMPLICIT || output.purpose === "check")) {
+      if (presence === Presence.LEGACY_REQUIRED) output.remark(`the required field ${jsonName} is missing`);
+      continue;
     }
-    output.enter("value");
-    this.#message(type, value, 0, value.length);
+    output.json(field.label);
+    output.enter(jsonName);
+    if (field.fieldKind === "list") writeList(field, found[index]);
+    else if (field.entry !== null) writeMap(field.entry, found[index]);
+    else writeValue(field, found[index]);
     output.path.leave();
-    if (!isNested && output.position > start + 2) return void (output.buffer[start] = 0x2c);
-    if (!isNested) output.position = start;
-    output.json("}");
   }
+  enclose(start, "{}");
+}
 
-  /** False for a value that the mapping has no form for, such as a time after the year 9999. */
-  #byLibrary(type: DescMessage, data: Uint8Array): boolean {
-    const message = fromBinary(type, data);
-    try {
-      this.#output.json(
-        JSON.stringify(toJson(type, message, { registry: this.#types, alwaysEmitImplicit: true })),
-      );
-      return true;
-    } catch (error) {
-      this.#output.remark(`${messageOf(error)}; its fields are shown`, VALID);
-      return false;
-    }
+/** Puts brackets around the members since `start`. Each begins with a comma, and the first comma is replaced. */
+function enclose(start: number, brackets: "{}" | "[]"): void {
+  if (output.position === start) return output.json(brackets);
+  output.buffer[start] = brackets.charCodeAt(0);
+  output.json(brackets[1]!);
+}
+
+function writeList(field: Field, ranges: Ranges = []): void {
+  const start = output.position;
+  const isSized = field.wireType === WireType.LengthDelimited;
+  let index = 0;
+  const writeItem = (range: Range) => {
+    output.json(",");
+    output.enter(index++);
+    writeValue(field, [range]);
+    output.path.leave();
+  };
+  for (const { from, to } of ranges) {
+    if (isSized) writeItem({ from, to });
+    // Numbers are packed: one range has any number of them.
+    else for (reader.pos = from; reader.pos < to;) writeItem({ from: reader.pos, to });
+    if (!isSized && reader.pos > to) output.path.fail("the last packed number is incomplete");
+  }
+  enclose(start, "[]");
+}
+
+/** The last entry of a key counts. */
+function writeMap(entry: Layout, ranges: Ranges = []): void {
+  const [keyField, valueField] = entry.fields as [Field, Field];
+  const values = new Map<string, Ranges | undefined>();
+  const start = output.position;
+  for (const range of ranges) {
+    const [key, value] = findFields(entry, [range]);
+    writeValue(keyField, key);
+    const text = output.textFrom(start);
+    values.set(keyField.scalar === Scalar.STRING ? text : `"${text.replace(/"|\\ud800/g, "")}"`, value);
+    output.position = start;
+  }
+  for (const [name, value] of values) {
+    output.json(`,${name}:`);
+    output.enter(name.slice(1, -1));
+    writeValue(valueField, value);
+    output.path.leave();
+  }
+  enclose(start, "{}");
+}
+
+/** The last occurrence of a scalar counts. Without any it has its zero value. */
+function writeValue(
+  { message, scalar, enum: symbols, read, isStrictText }: Field,
+  ranges: Ranges = [],
+): void {
+  if (scalar === undefined) return writeMessage(message!, ranges);
+  const { from, to } = ranges[ranges.length - 1] ?? EMPTY;
+  if (scalar === Scalar.BYTES) return output.json(`"${toBase64(bytes.subarray(from, to))}"`);
+  if (scalar === Scalar.STRING) return output.string(bytes, from, to, isStrictText);
+  reader.pos = from;
+  const value = from < to ? reader[read]() : read.endsWith("64") ? 0n : 0;
+  if (symbols?.typeName === "google.protobuf.NullValue") output.json("null");
+  else if (symbols !== undefined) {
+    output.json(JSON.stringify(symbols.value[Number(value)]?.jsonName ?? value));
+  } else if (scalar === Scalar.BOOL) output.json(value ? "true" : "false");
+  else if (typeof value === "number") output.float(value);
+  else if (output.purpose === "value") {
+    output.long(Number.isSafeInteger(Number(value)) ? Number(value) : value as bigint);
+  } else output.json(`"${value}"`);
+}
+
+/** A message of a type that the schema does not import is shown as base64. */
+function writeAny(name = EMPTY, { from, to } = EMPTY): void {
+  const url = decodeUtf8(bytes, name.from, name.to);
+  if (url === "" && from === to) return output.json("{}");
+  const type = types.getMessage(url.slice(url.lastIndexOf("/") + 1));
+  output.json('{"@type":');
+  output.string(bytes, name.from, name.to);
+  if (type === undefined) {
+    output.remark(`the schema does not import the type "${url.slice(0, 200)}"; its value is base64`, VALID);
+    return output.json(`,"value":"${toBase64(bytes.subarray(from, to))}"}`);
+  }
+  const isNested = SPECIAL.test(type.typeName) || isWrapperDesc(type) || formOf(type) === "any";
+  if (isNested) output.json(',"value":');
+  const start = output.position;
+  output.enter("value");
+  writeMessage(type, [{ from, to }]);
+  output.path.leave();
+  // The fields of other messages follow the type, so their opening brace becomes a comma.
+  if (!isNested && output.position > start + 2) return void (output.buffer[start] = 0x2c);
+  if (!isNested) output.position = start;
+  output.json("}");
+}
+
+/** False for a value that the mapping has no form for, such as a time after the year 9999. */
+function writeByLibrary(type: DescMessage, ranges: Ranges): boolean {
+  const parts = ranges.map(({ from, to }) => bytes.subarray(from, to));
+  const message = fromBinary(type, parts.length === 1 ? parts[0]! : concatenate(parts));
+  try {
+    output.json(JSON.stringify(toJson(type, message, { registry: types, alwaysEmitImplicit: true })));
+    return true;
+  } catch (error) {
+    output.remark(`${messageOf(error)}; its fields are shown`, VALID);
+    return false;
   }
 }

@@ -1,6 +1,6 @@
 /** Parses the fields of a message. */
 
-import { create } from "@bufbuild/protobuf";
+import { create, ScalarType } from "@bufbuild/protobuf";
 import {
   type DescriptorProto,
   DescriptorProtoSchema,
@@ -8,8 +8,6 @@ import {
   FieldDescriptorProto_Label as Label,
   FieldDescriptorProto_Type as Type,
   FieldDescriptorProtoSchema,
-  FieldOptionsSchema,
-  MessageOptionsSchema,
 } from "@bufbuild/protobuf/wkt";
 
 import { parseOptions, setOptions } from "./option_parser.ts";
@@ -17,23 +15,9 @@ import { escapeBytes, type Tokens, unescapeBytes, unescapeString } from "./token
 
 /** The types that have no declaration. */
 export const SCALARS: ReadonlyMap<string, Type> = new Map(
-  ([
-    "double",
-    "float",
-    "int64",
-    "uint64",
-    "int32",
-    "fixed64",
-    "fixed32",
-    "bool",
-    "string",
-    "bytes",
-    "uint32",
-    "sfixed32",
-    "sfixed64",
-    "sint32",
-    "sint64",
-  ] as const).map((name) => [name, Type[name.toUpperCase() as keyof typeof Type]]),
+  Object.entries(ScalarType).flatMap(([name, type]) =>
+    typeof type === "number" ? [[name.toLowerCase(), type as number]] : []
+  ),
 );
 const NO_KEYS = ["double", "float", "bytes"];
 /** One behind the highest number of a field, and of the value of an enum. */
@@ -57,18 +41,12 @@ export function parseField(tokens: Tokens, place: FieldPlace): void {
   const typeName = tokens.path("the type of a field");
   if (typeName === "map" && tokens.accept("<")) {
     if (hasLabel || place.oneofIndex !== undefined) tokens.fail("no label and no oneof for a map");
-    parseMap(tokens, field, place);
-    return;
+    return parseMap(tokens, field, place);
   }
-  if (
-    !hasLabel && place.oneofIndex === undefined && place.syntax !== "proto3" && place.syntax !== "editions"
-  ) {
-    tokens.fail(`"required", "optional" or "repeated" before ${typeName}`);
-  }
-  if (typeName === "group" && place.syntax !== "proto3") {
-    parseGroup(tokens, field, place);
-    return;
-  }
+  const needsLabel = place.oneofIndex === undefined && place.syntax !== "proto3" &&
+    place.syntax !== "editions";
+  if (needsLabel && !hasLabel) tokens.fail(`"required", "optional" or "repeated" before ${typeName}`);
+  if (typeName === "group" && place.syntax !== "proto3") return parseGroup(tokens, field, place);
   setType(field, typeName);
   parseRest(tokens, field);
   place.fields.push(field);
@@ -98,20 +76,16 @@ function setType(field: FieldDescriptorProto, name: string): void {
 /** The name, the number and the options. */
 function parseRest(tokens: Tokens, field: FieldDescriptorProto): void {
   field.name = tokens.take("name", "the name of a field");
-  parseNumber(tokens, field);
-  parseFieldOptions(tokens, field);
+  parseNumberAndOptions(tokens, field);
   tokens.expect(";");
 }
 
-function parseNumber(tokens: Tokens, field: FieldDescriptorProto): void {
+function parseNumberAndOptions(tokens: Tokens, field: FieldDescriptorProto): void {
   tokens.expect("=");
   field.number = tokens.integer("the number of a field");
   if (field.number < 1 || field.number >= MAX_FIELD_END) {
     tokens.fail(`a number from 1 to ${MAX_FIELD_END - 1} for ${field.name}`);
   }
-}
-
-function parseFieldOptions(tokens: Tokens, field: FieldDescriptorProto): void {
   const options = parseOptions(tokens).filter(({ name: [first], identifierValue: value }) => {
     if (first!.isExtension || !value) return true;
     const text = value.startsWith('"') ? value.slice(1, -1) : value;
@@ -123,7 +97,7 @@ function parseFieldOptions(tokens: Tokens, field: FieldDescriptorProto): void {
         : unescapeString(text);}
     return false;
   });
-  setOptions(field, FieldOptionsSchema, options);
+  setOptions(field, options);
 }
 
 /** What follows `map<`. A map is a list of messages that have a key and a value. */
@@ -143,11 +117,8 @@ function parseMap(tokens: Tokens, field: FieldDescriptorProto, { fields, message
   parseRest(tokens, field);
   field.typeName = entryName(field.name);
   fields.push(field);
-  messages.push(create(DescriptorProtoSchema, {
-    name: field.typeName,
-    field: [key, value],
-    options: create(MessageOptionsSchema, { mapEntry: true }),
-  }));
+  const entry = { name: field.typeName, field: [key, value], options: { mapEntry: true } };
+  messages.push(create(DescriptorProtoSchema, entry));
 }
 
 /** The name of the message that the entries of a map are: FooBarEntry for foo_bar. */
@@ -164,8 +135,7 @@ function parseGroup(
   field.name = name.toLowerCase();
   field.type = Type.GROUP;
   field.typeName = name;
-  parseNumber(tokens, field);
-  parseFieldOptions(tokens, field);
+  parseNumberAndOptions(tokens, field);
   const message = create(DescriptorProtoSchema, { name });
   group(message);
   fields.push(field);

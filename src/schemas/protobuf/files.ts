@@ -116,7 +116,7 @@ export function typesOf(file: DescFile): Registry {
   return createRegistry(...files);
 }
 
-/** The types of files, and of those that they import for others. */
+/** The types of files, and of their public imports. */
 function registryOf(...files: readonly DescFile[]): Registry {
   return createRegistry(...visibleIn(files));
 }

@@ -1,6 +1,7 @@
 /** Google's common types, which serializers import without a reference (https://github.com/googleapis/googleapis). */
 
-const DECLARATIONS: Readonly<Record<string, string>> = {
+/** The declarations of each file, by its name. */
+export const GOOGLE_TYPES: Readonly<Record<string, string>> = {
   calendar_period:
     `enum CalendarPeriod { CALENDAR_PERIOD_UNSPECIFIED = 0; DAY = 1; WEEK = 2; FORTNIGHT = 3; MONTH = 4;
 QUARTER = 5; HALF = 6; YEAR = 7; }`,
@@ -38,10 +39,3 @@ organization = 11; }`,
   quaternion: `message Quaternion { double x = 1; double y = 2; double z = 3; double w = 4; }`,
   timeofday: `message TimeOfDay { int32 hours = 1; int32 minutes = 2; int32 seconds = 3; int32 nanos = 4; }`,
 };
-
-export const GOOGLE_TYPES: readonly (readonly [name: string, text: string])[] = Object.entries(DECLARATIONS)
-  .map(
-    (
-      [name, declarations],
-    ) => [`google/type/${name}.proto`, `syntax = "proto3"; package google.type; ${declarations}`],
-  );

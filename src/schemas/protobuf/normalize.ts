@@ -4,7 +4,6 @@ import { clone } from "@bufbuild/protobuf";
 import {
   type DescriptorProto,
   type EnumDescriptorProto,
-  type FieldDescriptorProto,
   type FileDescriptorProto,
   FileDescriptorProtoSchema,
   type UninterpretedOption,
@@ -23,7 +22,9 @@ export function normalize(resolved: FileDescriptorProto): FileDescriptorProto {
   const file = clone(FileDescriptorProtoSchema, resolved);
   if (file.syntax === "proto2") file.syntax = "";
   sortImports(file);
-  for (const { of: { options } } of holdersIn(file)) options?.uninterpretedOption.sort(byOptionName);
+  for (const { of: { options } } of holdersIn(file)) {
+    options?.uninterpretedOption.sort((a, b) => compareTexts(nameOf(a), nameOf(b)));
+  }
   file.extension.sort(byNumber);
   file.enumType.forEach(sortEnum);
   file.messageType.forEach(sortMessage);
@@ -73,16 +74,12 @@ function sortEnum(type: EnumDescriptorProto): void {
   type.reservedName.sort();
 }
 
-function byNumber(a: Pick<FieldDescriptorProto, "number">, b: Pick<FieldDescriptorProto, "number">): number {
+function byNumber(a: { readonly number: number }, b: { readonly number: number }): number {
   return a.number - b.number;
 }
 
 function byStart(a: { readonly start: number }, b: { readonly start: number }): number {
   return a.start - b.start;
-}
-
-function byOptionName(a: UninterpretedOption, b: UninterpretedOption): number {
-  return compareTexts(nameOf(a), nameOf(b));
 }
 
 function nameOf({ name }: UninterpretedOption): string {

@@ -3,51 +3,60 @@
  * until `options.ts` interprets it.
  */
 
-import { create, type DescMessage, type MessageInitShape, type MessageShape } from "@bufbuild/protobuf";
-import {
-  type UninterpretedOption,
-  type UninterpretedOption_NamePart,
-  UninterpretedOption_NamePartSchema,
-  UninterpretedOptionSchema,
-} from "@bufbuild/protobuf/wkt";
+import { create, createRegistry, type Message } from "@bufbuild/protobuf";
+import { file_google_protobuf_descriptor } from "@bufbuild/protobuf/wkt";
 
 import type { Tokens } from "./tokens.ts";
 
 /** How deep messages may lie in each other, in a schema and in the value of an option. */
 export const MAX_DEPTH = 64;
 
+/** The types of descriptors and of their options. */
+export const DESCRIPTORS = createRegistry(file_google_protobuf_descriptor);
+
+export interface WrittenOption {
+  readonly name: readonly NamePart[];
+  readonly identifierValue: string;
+}
+
+interface NamePart {
+  readonly namePart: string;
+  readonly isExtension: boolean;
+}
+
 /** `(my.option).part = VALUE`, without the surrounding syntax. */
-export function parseOption(tokens: Tokens): UninterpretedOption {
-  const name: UninterpretedOption_NamePart[] = [];
+export function parseOption(tokens: Tokens): WrittenOption {
+  const name: NamePart[] = [];
   do {
     const isExtension = tokens.accept("(");
     const namePart = isExtension
       ? tokens.path("the name of an option")
       : tokens.take("name", "the name of an option");
     if (isExtension) tokens.expect(")");
-    name.push(create(UninterpretedOption_NamePartSchema, { namePart, isExtension }));
+    name.push({ namePart, isExtension });
   } while (tokens.accept("."));
   tokens.expect("=");
-  return create(UninterpretedOptionSchema, { name, identifierValue: parseValue(tokens, 0) });
+  return { name, identifierValue: parseValue(tokens, 0) };
 }
 
 /** `[a = 1, b = 2]`, where there is one. */
-export function parseOptions(tokens: Tokens): UninterpretedOption[] {
-  const options: UninterpretedOption[] = [];
+export function parseOptions(tokens: Tokens): WrittenOption[] {
+  const options: WrittenOption[] = [];
   if (!tokens.accept("[")) return options;
   do options.push(parseOption(tokens)); while (tokens.accept(","));
   tokens.expect("]");
   return options;
 }
 
-/** Gives an element the options that were parsed for it. Without any it has no message for them. */
-export function setOptions<Options extends DescMessage>(
-  element: { options?: MessageShape<Options> | undefined },
-  schema: Options,
-  uninterpretedOption: readonly UninterpretedOption[],
+/** Replaces the options of an element. Without any it has no message for them; a map entry stays one. */
+export function setOptions(
+  element: Message & { options?: Message | undefined },
+  uninterpretedOption: readonly WrittenOption[],
 ): void {
-  if (uninterpretedOption.length === 0) return;
-  element.options = create(schema, { uninterpretedOption } as unknown as MessageInitShape<Options>);
+  if (uninterpretedOption.length === 0 && element.options === undefined) return;
+  const type = DESCRIPTORS.getMessage(element.$typeName)!.field["options"]!.message!;
+  const { mapEntry } = { mapEntry: false, ...element.options };
+  element.options = create(type, { uninterpretedOption, ...mapEntry && { mapEntry } });
 }
 
 /** A number or a name, such as that of an enum's value. */
@@ -78,7 +87,7 @@ function parseValue(tokens: Tokens, depth: number): string {
 function parseFields(tokens: Tokens, end: string, depth: number): string {
   const fields: string[] = [];
   while (!tokens.accept(end)) {
-    const { name, isExtension } = parseFieldName(tokens);
+    const { namePart: name, isExtension } = parseFieldName(tokens);
     fields.push(`${isExtension ? `[${name}]` : name}: ${parseValue(tokens, depth + 1)}`);
     if (!tokens.accept(",")) tokens.accept(";");
   }
@@ -86,7 +95,7 @@ function parseFields(tokens: Tokens, end: string, depth: number): string {
 }
 
 /** The name of a field, with the colon behind it that messages can do without. */
-function parseFieldName(tokens: Tokens): { readonly name: string; readonly isExtension: boolean } {
+function parseFieldName(tokens: Tokens): NamePart {
   const isExtension = tokens.accept("[");
   let name = isExtension ? tokens.path("the name of a field") : tokens.take("name", "the name of a field");
   if (isExtension) {
@@ -94,18 +103,14 @@ function parseFieldName(tokens: Tokens): { readonly name: string; readonly isExt
     tokens.expect("]");
   }
   if (!tokens.accept(":") && !tokens.isNext("{") && !tokens.isNext("<")) tokens.fail('":"');
-  return { name, isExtension };
+  return { namePart: name, isExtension };
 }
 
 /** Options that are written as a message in text format. */
-export function parseTextOptions(tokens: Tokens): UninterpretedOption[] {
-  const options: UninterpretedOption[] = [];
+export function parseTextOptions(tokens: Tokens): WrittenOption[] {
+  const options: WrittenOption[] = [];
   while (!tokens.isNextKind("end")) {
-    const { name: namePart, isExtension } = parseFieldName(tokens);
-    options.push(create(UninterpretedOptionSchema, {
-      name: [create(UninterpretedOption_NamePartSchema, { namePart, isExtension })],
-      identifierValue: parseValue(tokens, 0),
-    }));
+    options.push({ name: [parseFieldName(tokens)], identifierValue: parseValue(tokens, 0) });
   }
   return options;
 }

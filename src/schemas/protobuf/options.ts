@@ -3,19 +3,18 @@
  * fields of a message, and custom options are extensions of it.
  */
 
-import { clone, create, type DescMessage, type Message, type Registry } from "@bufbuild/protobuf";
+import { clone, type Message, type Registry } from "@bufbuild/protobuf";
 import { mergeFromText, toText } from "@bufbuild/protobuf/txtpb";
 import {
   type DescriptorProto,
   type EnumDescriptorProto,
-  file_google_protobuf_descriptor,
   type FileDescriptorProto,
   FileDescriptorProtoSchema,
   type UninterpretedOption,
 } from "@bufbuild/protobuf/wkt";
 
 import { candidatesFor, inScope } from "./names.ts";
-import { parseTextOptions } from "./option_parser.ts";
+import { DESCRIPTORS, parseTextOptions, setOptions } from "./option_parser.ts";
 import { Tokens } from "./tokens.ts";
 
 interface Options extends Message {
@@ -26,29 +25,23 @@ interface Options extends Message {
 /** An element with options, and its scope. */
 interface Holder {
   readonly scope: string;
-  readonly of: { options?: Options | undefined };
+  readonly of: Message & { options?: Options | undefined };
 }
 
-const OPTION_TYPES: ReadonlyMap<string, DescMessage> = new Map(
-  file_google_protobuf_descriptor.messages.map((message) => [message.typeName, message]),
-);
-
 /** Adds the interpreted options to a schema, except undeclared ones. The text stays as well. */
-export function interpretOptions(file: FileDescriptorProto, declared: Registry): void {
+export function interpretOptions(file: FileDescriptorProto, registry: Registry): void {
   for (const { scope, of: { options } } of holdersIn(file)) {
     if (options === undefined) continue;
     for (const option of options.uninterpretedOption) {
-      const text = textOf(option, scope, declared);
-      if (text !== null) merge(options, text, declared);
+      const text = textOf(option, scope, registry);
+      try {
+        if (text !== null) {
+          mergeFromText(DESCRIPTORS.getMessage(options.$typeName)!, options, text, { registry });
+        }
+      } catch {
+        // The registry that wrote the schema may know more options than this one.
+      }
     }
-  }
-}
-
-function merge(options: Options, text: string, registry: Registry): void {
-  try {
-    mergeFromText(OPTION_TYPES.get(options.$typeName)!, options, text, { registry });
-  } catch {
-    // The registry that wrote the schema may know more options than this one.
   }
 }
 
@@ -72,9 +65,7 @@ function textOf(
 /** A copy of a schema with interpreted options only, as in the descriptors of other programs. */
 export function withMeaning(file: FileDescriptorProto, declared: Registry): FileDescriptorProto {
   const copy = clone(FileDescriptorProtoSchema, file);
-  for (const { of } of holdersIn(copy)) {
-    if (of.options !== undefined) of.options = written(of.options, of.options.uninterpretedOption);
-  }
+  for (const { of } of holdersIn(copy)) setOptions(of, of.options?.uninterpretedOption ?? []);
   interpretOptions(copy, declared);
   for (const { of } of holdersIn(copy)) if (of.options !== undefined) of.options.uninterpretedOption = [];
   return copy;
@@ -85,15 +76,11 @@ export function writeOptions(file: FileDescriptorProto, declared: Registry): voi
   for (const { of } of holdersIn(file)) {
     if (of.options === undefined) continue;
     const { mapEntry: _, ...rest } = of.options;
-    const text = toText(OPTION_TYPES.get(of.options.$typeName)!, rest as Options, { registry: declared });
-    of.options = written(of.options, parseTextOptions(new Tokens(text)));
+    const text = toText(DESCRIPTORS.getMessage(of.options.$typeName)!, rest as Options, {
+      registry: declared,
+    });
+    setOptions(of, parseTextOptions(new Tokens(text)));
   }
-}
-
-/** Options as a parser leaves them. It knows one itself: whether a message is the entry of a map. */
-function written({ $typeName, mapEntry }: Options, uninterpretedOption: UninterpretedOption[]): Options {
-  const fields = { uninterpretedOption, ...(mapEntry ? { mapEntry } : {}) };
-  return create(OPTION_TYPES.get($typeName)!, fields) as Options;
 }
 
 /** All that can have options, from the file to the values of its enums. */

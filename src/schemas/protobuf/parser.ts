@@ -11,37 +11,24 @@ import {
   DescriptorProtoSchema,
   Edition,
   type EnumDescriptorProto,
-  EnumDescriptorProto_EnumReservedRangeSchema,
+  EnumDescriptorProto_EnumReservedRangeSchema as EnumRangeSchema,
   EnumDescriptorProtoSchema,
-  EnumOptionsSchema,
   EnumValueDescriptorProtoSchema,
-  EnumValueOptionsSchema,
-  ExtensionRangeOptionsSchema,
-  type FieldDescriptorProto,
   type FileDescriptorProto,
   FileDescriptorProtoSchema,
-  FileOptionsSchema,
   MessageOptionsSchema,
   type MethodDescriptorProto,
   MethodDescriptorProtoSchema,
-  MethodOptionsSchema,
   OneofDescriptorProtoSchema,
-  OneofOptionsSchema,
   type ServiceDescriptorProto,
   ServiceDescriptorProtoSchema,
-  ServiceOptionsSchema,
-  type UninterpretedOption,
 } from "@bufbuild/protobuf/wkt";
 
 import { type FieldPlace, MAX_ENUM_END, MAX_FIELD_END, parseField } from "./field_parser.ts";
-import { MAX_DEPTH, parseOption, parseOptions, setOptions } from "./option_parser.ts";
+import { MAX_DEPTH, parseOption, parseOptions, setOptions, type WrittenOption } from "./option_parser.ts";
 import { Tokens, unescapeString } from "./tokens.ts";
 
-/**
- * The most types that a schema may declare. Those of a file are linked in one turn, which takes ten milliseconds for a
- * thousand.
- */
-const MAX_TYPES = 5_000;
+type Place = Pick<FieldPlace, "fields" | "messages" | "oneofIndex">;
 
 /** Throws {@link SchemaError}. */
 export function parseFile(text: string): FileDescriptorProto {
@@ -51,7 +38,6 @@ export function parseFile(text: string): FileDescriptorProto {
 class Parser {
   readonly #tokens: Tokens;
   readonly #file = create(FileDescriptorProtoSchema);
-  #types = 0;
 
   constructor(tokens: Tokens) {
     this.#tokens = tokens;
@@ -60,7 +46,6 @@ class Parser {
   file(): FileDescriptorProto {
     const tokens = this.#tokens;
     const file = this.#file;
-    const options: UninterpretedOption[] = [];
     if (tokens.accept("syntax")) {
       tokens.expect("=");
       file.syntax = tokens.string('"proto2" or "proto3"');
@@ -73,20 +58,16 @@ class Parser {
         tokens.fail('an edition such as "2023" before it');
       tokens.expect(";");
     }
-    while (!tokens.isNextKind("end")) {
-      const visibility = tokens.visibility();
-      if (tokens.accept(";")) continue;
-      else if (tokens.accept("import")) this.#import();
+    const scope = { types: file.messageType, enums: file.enumType, fields: file.extension };
+    const options = this.#statements(() => tokens.isNextKind("end"), () => {
+      if (tokens.accept("import")) this.#import();
       else if (tokens.accept("package")) file.package = this.#endOf(tokens.path("the name of a package"));
-      else if (tokens.accept("option")) options.push(this.#endOf(parseOption(tokens)));
-      else if (tokens.accept("message")) file.messageType.push(visibleAs(visibility, this.#message(0)));
-      else if (tokens.accept("enum")) file.enumType.push(visibleAs(visibility, this.#enum()));
       else if (tokens.accept("service")) file.service.push(this.#service());
-      else if (tokens.accept("extend")) {
-        this.#extend({ fields: file.extension, messages: file.messageType }, 0);
-      } else tokens.fail("a message, an enum or another declaration");
-    }
-    setOptions(file, FileOptionsSchema, options);
+      else if (!this.#declaration({ ...scope, messages: file.messageType }, -1)) {
+        tokens.fail("a message, an enum or another declaration");
+      }
+    });
+    setOptions(file, options);
     return file;
   }
 
@@ -95,17 +76,35 @@ class Parser {
     return statement;
   }
 
-  /** Parses what is between braces. Returns the options; `parse` is called for everything else. */
-  #block(parse: () => void): UninterpretedOption[] {
-    const tokens = this.#tokens;
-    const options: UninterpretedOption[] = [];
-    tokens.expect("{");
-    while (!tokens.accept("}")) {
-      if (tokens.accept(";")) continue;
-      else if (tokens.accept("option")) options.push(this.#endOf(parseOption(tokens)));
-      else parse();
+  /** Parses statements until `isEnd`. Returns the options; `parse` is called for everything else. */
+  #statements(isEnd: () => boolean, parse: () => void): WrittenOption[] {
+    const options: WrittenOption[] = [];
+    while (!isEnd()) {
+      if (this.#tokens.accept("option")) options.push(this.#endOf(parseOption(this.#tokens)));
+      else if (!this.#tokens.accept(";")) parse();
     }
     return options;
+  }
+
+  /** The same between braces. */
+  #block(parse: () => void): WrittenOption[] {
+    this.#tokens.expect("{");
+    return this.#statements(() => this.#tokens.accept("}"), parse);
+  }
+
+  /** Parses a message, an enum or extensions, which both files and messages have. False when none is next. */
+  #declaration(scope: Place & { types: DescriptorProto[]; enums: EnumDescriptorProto[] }, depth: number) {
+    const tokens = this.#tokens;
+    const visibility = tokens.visibility();
+    const visible = visibility === 0 ? {} : { visibility };
+    if (tokens.accept("message")) {
+      const message = create(DescriptorProtoSchema, { name: tokens.take("name", "the name of a message") });
+      this.#messageBody(message, depth + 1);
+      scope.types.push(Object.assign(message, visible));
+    } else if (tokens.accept("enum")) scope.enums.push(Object.assign(this.#enum(), visible));
+    else if (tokens.accept("extend")) this.#extend(scope, Math.max(0, depth));
+    else return false;
+    return true;
   }
 
   #import(): void {
@@ -116,54 +115,26 @@ class Parser {
     list.push(this.#endOf(unescapeString(this.#tokens.string("the name of a file"))));
   }
 
-  /** Parses a message, after the word `message`. */
-  #message(depth: number): DescriptorProto {
-    const message = create(DescriptorProtoSchema, {
-      name: this.#tokens.take("name", "the name of a message"),
-    });
-    this.#messageBody(message, depth);
-    return message;
-  }
-
   #messageBody(message: DescriptorProto, depth: number): void {
     const tokens = this.#tokens;
-    this.#countType();
     if (depth > MAX_DEPTH) tokens.fail(`at most ${MAX_DEPTH} levels of messages`);
-    const options: UninterpretedOption[] = [];
     // Clients refer to nested messages by index; generated ones come last.
-    const place = { fields: message.field, messages: [] as DescriptorProto[] };
-    tokens.expect("{");
-    while (!tokens.accept("}")) {
-      const visibility = tokens.visibility();
-      if (tokens.accept(";")) continue;
-      else if (tokens.accept("option")) options.push(this.#endOf(parseOption(tokens)));
-      else if (tokens.accept("message")) {
-        message.nestedType.push(visibleAs(visibility, this.#message(depth + 1)));
-      } else if (tokens.accept("enum")) message.enumType.push(visibleAs(visibility, this.#enum()));
-      else if (tokens.accept("extend")) {
-        this.#extend({ fields: message.extension, messages: place.messages }, depth);
-      } else if (tokens.accept("extensions")) this.#extensions(message);
-      else if (tokens.accept("reserved")) this.#reserved(message, MAX_FIELD_END);
+    const place: Place = { fields: message.field, messages: [] };
+    const scope = { ...place, types: message.nestedType, enums: message.enumType, fields: message.extension };
+    const options = this.#block(() => {
+      if (tokens.accept("extensions")) this.#extensions(message);
+      else if (tokens.accept("reserved")) this.#reserved(message);
       else if (tokens.accept("oneof")) this.#oneof(message, place, depth);
-      else this.#field(place, depth);
-    }
+      else if (!this.#declaration(scope, depth)) this.#field(place, depth);
+    });
     message.nestedType.push(...place.messages);
     addPresence(message);
-    const uninterpretedOption = options.filter(({ name }) => name[0]!.namePart !== "map_entry");
-    if (options.length > 0) {
-      const mapEntry = uninterpretedOption.length < options.length;
-      message.options = create(MessageOptionsSchema, {
-        uninterpretedOption,
-        ...(mapEntry ? { mapEntry } : {}),
-      });
-    }
+    const others = options.filter(({ name }) => name[0]!.namePart !== "map_entry");
+    if (others.length < options.length) message.options = create(MessageOptionsSchema, { mapEntry: true });
+    setOptions(message, others);
   }
 
-  #countType(): void {
-    if (++this.#types > MAX_TYPES) this.#tokens.fail(`at most ${MAX_TYPES} messages and enums`);
-  }
-
-  #field(place: Pick<FieldPlace, "fields" | "messages" | "oneofIndex">, depth: number): void {
+  #field(place: Place, depth: number): void {
     parseField(this.#tokens, {
       ...place,
       syntax: this.#file.syntax,
@@ -171,17 +142,14 @@ class Parser {
     });
   }
 
-  #oneof(message: DescriptorProto, place: Pick<FieldPlace, "fields" | "messages">, depth: number): void {
+  #oneof(message: DescriptorProto, place: Place, depth: number): void {
     const name = this.#tokens.take("name", "the name of a oneof");
     const oneof = create(OneofDescriptorProtoSchema, { name });
     const oneofIndex = message.oneofDecl.push(oneof) - 1;
-    setOptions(oneof, OneofOptionsSchema, this.#block(() => this.#field({ ...place, oneofIndex }, depth)));
+    setOptions(oneof, this.#block(() => this.#field({ ...place, oneofIndex }, depth)));
   }
 
-  #extend(
-    place: { readonly fields: FieldDescriptorProto[]; readonly messages: DescriptorProto[] },
-    depth: number,
-  ) {
+  #extend(place: Place, depth: number): void {
     const extendee = this.#tokens.path("the name of a message");
     const from = place.fields.length;
     this.#tokens.expect("{");
@@ -194,7 +162,7 @@ class Parser {
       create(DescriptorProto_ExtensionRangeSchema, { start, end: end + 1 })
     );
     const options = this.#endOf(parseOptions(this.#tokens));
-    for (const range of ranges) setOptions(range, ExtensionRangeOptionsSchema, options);
+    for (const range of ranges) setOptions(range, options);
     message.extensionRange.push(...ranges);
   }
 
@@ -215,19 +183,13 @@ class Parser {
     return ranges;
   }
 
-  #reserved(type: DescriptorProto | EnumDescriptorProto, limit: number): void {
+  #reserved(type: DescriptorProto | EnumDescriptorProto): void {
     const tokens = this.#tokens;
     if (tokens.isNextKind("number") || tokens.isNext("-")) {
-      const ranges = this.#ranges(limit);
-      // The end of an enum's range belongs to it, and that of a message's does not.
-      if (type.$typeName === "google.protobuf.EnumDescriptorProto") {
-        type.reservedRange.push(
-          ...ranges.map((each) => create(EnumDescriptorProto_EnumReservedRangeSchema, each)),
-        );
-      } else {
-        for (const { start, end } of ranges) {
-          type.reservedRange.push(create(DescriptorProto_ReservedRangeSchema, { start, end: end + 1 }));
-        }
+      for (const { start, end } of this.#ranges("value" in type ? MAX_ENUM_END : MAX_FIELD_END)) {
+        // The end of an enum's range belongs to it, and that of a message's does not.
+        if ("value" in type) type.reservedRange.push(create(EnumRangeSchema, { start, end }));
+        else type.reservedRange.push(create(DescriptorProto_ReservedRangeSchema, { start, end: end + 1 }));
       }
     } else {
       const kind = tokens.isNextKind("name") ? "name" : "string";
@@ -241,17 +203,16 @@ class Parser {
 
   #enum(): EnumDescriptorProto {
     const tokens = this.#tokens;
-    this.#countType();
     const type = create(EnumDescriptorProtoSchema, { name: tokens.take("name", "the name of an enum") });
     const options = this.#block(() => {
-      if (tokens.accept("reserved")) return this.#reserved(type, MAX_ENUM_END);
+      if (tokens.accept("reserved")) return this.#reserved(type);
       const name = tokens.take("name", "the name of a value");
       tokens.expect("=");
       const value = create(EnumValueDescriptorProtoSchema, { name, number: tokens.integer("a number") });
-      setOptions(value, EnumValueOptionsSchema, this.#endOf(parseOptions(tokens)));
+      setOptions(value, this.#endOf(parseOptions(tokens)));
       type.value.push(value);
     });
-    setOptions(type, EnumOptionsSchema, options);
+    setOptions(type, options);
     return type;
   }
 
@@ -264,7 +225,7 @@ class Parser {
       if (!tokens.accept("rpc")) tokens.fail('"rpc" or "option"');
       service.method.push(this.#method());
     });
-    setOptions(service, ServiceOptionsSchema, options);
+    setOptions(service, options);
     return service;
   }
 
@@ -281,7 +242,7 @@ class Parser {
     method.outputType = tokens.path("the type of a response");
     tokens.expect(")");
     if (!tokens.isNext("{")) return this.#endOf(method);
-    setOptions(method, MethodOptionsSchema, this.#block(() => tokens.fail('"option"')));
+    setOptions(method, this.#block(() => tokens.fail('"option"')));
     return method;
   }
 }
@@ -296,8 +257,4 @@ function addPresence(message: DescriptorProto): void {
     taken.add(name);
     field.oneofIndex = message.oneofDecl.push(create(OneofDescriptorProtoSchema, { name })) - 1;
   }
-}
-
-function visibleAs<T extends object>(visibility: number, type: T): T {
-  return visibility === 0 ? type : Object.assign(type, { visibility });
 }

@@ -77,7 +77,7 @@ class Printer {
     const members = new Map(oneofDecl.map((_, index) => [index, [] as FieldDescriptorProto[]]));
     for (const field of fields) if (isInOneof(field)) members.get(field.oneofIndex)?.push(field);
     return block([
-      reservedLines(message, MAX_FIELD_END, 1),
+      reservedLines(message),
       [...(message.options?.mapEntry ? ["option map_entry = true;\n"] : []), ...optionLines(message)],
       fields.filter((field) => !isInOneof(field)).map(print),
       [...members].filter(([, list]) => list.length > 0).map(([index, list]) =>
@@ -160,13 +160,11 @@ function typeText({ type, typeName }: FieldDescriptorProto): string {
 }
 
 function enumeration(type: EnumDescriptorProto): string {
-  const reserved = reservedLines(type, MAX_ENUM_END, 0);
   const values = type.value.map((value) =>
     `${value.name} = ${value.number}${optionList(optionTexts(value))};\n`
   );
-  return `${VISIBILITIES[type.visibility]}enum ${type.name} ${
-    block([[...reserved, ...optionLines(type), ...values]])
-  }`;
+  const body = block([[...reservedLines(type), ...optionLines(type), ...values]]);
+  return `${VISIBILITIES[type.visibility]}enum ${type.name} ${body}`;
 }
 
 function service({ name, method: methods, options }: ServiceDescriptorProto): string {
@@ -181,17 +179,10 @@ function method(method: MethodDescriptorProto): string {
   return `rpc ${name} (${input}) returns (${output})${options === "" ? "" : ` {\n${indent(options)}}`};\n`;
 }
 
-interface WithReserved {
-  readonly reservedRange: readonly { readonly start: number; readonly end: number }[];
-  readonly reservedName: readonly string[];
-}
-
-/** `behind` is by how much the end of a range is behind its last number. */
-function reservedLines(
-  { reservedRange, reservedName }: WithReserved,
-  limit: number,
-  behind: number,
-): string[] {
+function reservedLines(type: DescriptorProto | EnumDescriptorProto): string[] {
+  const { reservedRange, reservedName } = type;
+  // The end of an enum's range belongs to it, and that of a message's does not.
+  const [limit, behind] = "value" in type ? [MAX_ENUM_END, 0] : [MAX_FIELD_END, 1];
   const numbers = reservedRange.map(({ start, end }) => rangeText(start, end - behind, limit));
   const names = reservedName.map((name) => `"${name}"`);
   return [numbers, names].filter((list) => list.length > 0).map((list) => `reserved ${list.join(", ")};\n`);

@@ -1,18 +1,10 @@
 /** Tags in Protobuf schemas: they are in the options that `confluent/meta.proto` declares. */
 
-import { create } from "@bufbuild/protobuf";
-import {
-  type DescriptorProto,
-  FieldOptionsSchema,
-  MessageOptionsSchema,
-  type UninterpretedOption,
-  UninterpretedOption_NamePartSchema,
-  UninterpretedOptionSchema,
-} from "@bufbuild/protobuf/wkt";
+import type { DescriptorProto, FieldDescriptorProto } from "@bufbuild/protobuf/wkt";
 
 import type { EditTags, EntityName } from "../tags.ts";
 import { inScope } from "./names.ts";
-import { indent } from "./option_parser.ts";
+import { indent, setOptions, type WrittenOption } from "./option_parser.ts";
 import { parseFile } from "./parser.ts";
 import { printFile } from "./print.ts";
 import { escapeString, unescapeString } from "./tokens.ts";
@@ -27,51 +19,42 @@ export function editTags(canonical: string, edit: EditTags): string {
 function visit(message: DescriptorProto, scope: string, edit: EditTags): void {
   if (message.options?.mapEntry) return;
   const path = inScope(scope, message.name);
-  const own = message.options ??= create(MessageOptionsSchema);
-  own.uninterpretedOption = edited(
-    own.uninterpretedOption,
-    { path, type: "sr_record" },
-    "message_meta",
-    edit,
-  );
+  editElement(message, { path, type: "sr_record" }, edit);
   for (const field of message.field) {
-    const options = field.options ??= create(FieldOptionsSchema);
-    const name = { path: `${path}.${field.name}`, type: "sr_field" } as const;
-    options.uninterpretedOption = edited(options.uninterpretedOption, name, "field_meta", edit);
+    editElement(field, { path: `${path}.${field.name}`, type: "sr_field" }, edit);
   }
   for (const nested of message.nestedType) visit(nested, path, edit);
 }
 
-/** The options of an element. `meta` is the one that tags are a field of. */
-function edited(
-  options: UninterpretedOption[],
+function editElement(
+  element: DescriptorProto | FieldDescriptorProto,
   name: EntityName,
-  meta: string,
   edit: EditTags,
-): UninterpretedOption[] {
+): void {
+  const options: readonly WrittenOption[] = element.options?.uninterpretedOption ?? [];
+  const meta = name.type === "sr_record" ? "message_meta" : "field_meta";
   const found = options.find(({ name: [part, ...others] }) =>
     others.length === 0 && part?.isExtension && part.namePart.replace(/^\./, "") === `confluent.${meta}`
   );
   const fields = fieldsIn(found?.identifierValue ?? "{\n}");
   const former = fields.filter(isTags).flatMap(textsIn);
   const tags = edit({ names: [name], tags: former });
-  if (tags.join("\n") === former.join("\n")) return options;
+  if (tags.join("\n") === former.join("\n")) return;
   const texts = tags.map((tag) => `"${escapeString(tag)}"`);
   const wanted = [
     ...fields.filter((field) => !isTags(field)),
     ...(texts.length === 0 ? [] : [`tags: [\n${indent(texts.join(",\n"))}]`]),
   ];
   const others = options.filter((option) => option !== found);
-  if (wanted.length === 0) return others;
-  const part = create(UninterpretedOption_NamePartSchema, {
-    namePart: `confluent.${meta}`,
-    isExtension: true,
-  });
-  const option = create(UninterpretedOptionSchema, {
-    name: found?.name ?? [part],
+  if (wanted.length === 0) return setOptions(element, others);
+  const option = {
+    name: found?.name ?? [{ namePart: `confluent.${meta}`, isExtension: true }],
     identifierValue: `{\n${indent(wanted.join(",\n"))}}`,
-  });
-  return found === undefined ? [...options, option] : options.map((one) => one === found ? option : one);
+  };
+  setOptions(
+    element,
+    found === undefined ? [...options, option] : options.with(options.indexOf(found), option),
+  );
 }
 
 /** The fields of a message in the canonical layout, where those of inner messages are further to the right. */

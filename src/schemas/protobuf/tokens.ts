@@ -1,5 +1,6 @@
 /** Cuts the text of a .proto file into tokens. */
 
+import { Buffer } from "node:buffer";
 import { SymbolVisibility } from "@bufbuild/protobuf/wkt";
 
 import { SchemaError } from "../schema.ts";
@@ -11,8 +12,6 @@ interface Token {
 }
 
 const END: Token = { kind: "end", text: "" };
-/** The most parts in the name of a type, because each enclosing scope is searched for it. */
-const MAX_PARTS = 100;
 /** How much of a token a message quotes, in characters. */
 const QUOTED_LENGTH = 100;
 const SPACE = /[\s\ufeff]*/y;
@@ -84,10 +83,7 @@ export class Tokens {
   path(wanted: string): string {
     let path = this.accept(".") ? "." : "";
     path += this.take("name", wanted);
-    for (let parts = 1; this.accept("."); parts++) {
-      if (parts === MAX_PARTS) this.fail(`a name of at most ${MAX_PARTS} parts`);
-      path += `.${this.take("name", wanted)}`;
-    }
+    while (this.accept(".")) path += `.${this.take("name", wanted)}`;
     return path;
   }
 
@@ -152,25 +148,17 @@ export function unescapeString(text: string): string {
 }
 
 export function unescapeBytes(text: string): Uint8Array {
-  const bytes: number[] = [];
-  const add = (text: string) => {
-    for (const byte of new TextEncoder().encode(text)) bytes.push(byte);
-  };
-  let at = 0;
-  for (const match of text.matchAll(ESCAPE)) {
-    add(text.slice(at, match.index));
-    at = match.index + match[0].length;
-    const [, hex, octal, short, long, other] = match;
-    const point = short ?? long;
-    if (hex !== undefined) bytes.push(parseInt(hex, 16));
-    else if (octal !== undefined) bytes.push(parseInt(octal, 8) & 0xff);
-    else if (point === undefined) bytes.push(ESCAPED[other!] ?? other!.charCodeAt(0));
-    else if (parseInt(point, 16) > 0x10ffff) {
-      throw new SchemaError(`Syntax error: ${match[0]} is not a valid character`);
-    } else add(String.fromCodePoint(parseInt(point, 16)));
-  }
-  add(text.slice(at));
-  return Uint8Array.from(bytes);
+  // Escapes stand for bytes, so they are replaced in a text that has one character for each byte.
+  const inBytes = (text: string) => Buffer.from(text).toString("latin1");
+  const unescaped = inBytes(text).replace(ESCAPE, (whole, hex, octal, short, long, other) => {
+    if (other !== undefined) return String.fromCharCode(ESCAPED[other] ?? other.charCodeAt(0));
+    const code = octal === undefined ? parseInt(hex ?? short ?? long, 16) : parseInt(octal, 8);
+    if (code > 0x10ffff) throw new SchemaError(`Syntax error: ${whole} is not a valid character`);
+    return (hex ?? octal) === undefined
+      ? inBytes(String.fromCodePoint(code))
+      : String.fromCharCode(code & 0xff);
+  });
+  return Buffer.from(unescaped, "latin1");
 }
 
 /** The text of a string between double quotes. */
@@ -178,22 +166,16 @@ export function escapeString(value: string): string {
   // deno-lint-ignore no-control-regex
   return value.replace(/[\x00-\x1f\x7f"\\]/g, (char) => {
     const name = Object.keys(ESCAPED).find((key) => ESCAPED[key] === char.charCodeAt(0));
-    return name !== undefined
-      ? `\\${name}`
-      : char === '"' || char === "\\"
-      ? `\\${char}`
-      : inOctal(char.charCodeAt(0));
+    if (name !== undefined || char === '"' || char === "\\") return `\\${name ?? char}`;
+    return inOctal(char);
   });
 }
 
 /** Bytes as the default value of a field has them. */
 export function escapeBytes(bytes: Uint8Array): string {
-  return Array.from(bytes, (byte) => {
-    const char = String.fromCharCode(byte);
-    return /[ -~]/.test(char) && !/["'\\]/.test(char) ? char : inOctal(byte);
-  }).join("");
+  return Buffer.from(bytes).toString("latin1").replace(/[^ -~]|["'\\]/g, inOctal);
 }
 
-function inOctal(byte: number): string {
-  return `\\${byte.toString(8).padStart(3, "0")}`;
+function inOctal(char: string): string {
+  return `\\${char.charCodeAt(0).toString(8).padStart(3, "0")}`;
 }

@@ -8,6 +8,7 @@ import { Fence } from "../../../src/registry/fence/fence.ts";
 import { FencedSchema } from "../../../src/registry/fence/fenced_schema.ts";
 import { outcomesOf } from "../../../src/registry/fence/record_jobs.ts";
 import { costlyRecords } from "../../../scripts/bench/schema_offenders.ts";
+import { fenceInProcess } from "./fence_in_process.ts";
 
 const platform = await currentPlatform();
 
@@ -84,4 +85,19 @@ Deno.test("fence: a helper that cannot start, or that is of another version, is 
     using world = watched(start);
     await assert.rejects(world.parse(), reason);
   }
+});
+
+Deno.test("a comparison that overflows the stack fails with a reason", async () => {
+  const chain = Array.from({ length: 20_000 }, (_, at) => ({
+    type: "record",
+    name: `R${at}`,
+    fields: [{ name: "a", type: at === 0 ? "int" : `R${at - 1}` }],
+  }));
+  const fence = fenceInProcess();
+  const schemaOf = (types: unknown) =>
+    new FencedSchema(
+      { type: "AVRO", text: '"R19999"', references: [["chain", JSON.stringify(types)]] },
+      fence,
+    );
+  await assert.rejects(schemaOf(chain).incompatibilitiesWith(schemaOf(chain)), /nested too deeply/);
 });

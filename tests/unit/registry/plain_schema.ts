@@ -5,6 +5,7 @@ import type { EditTags } from "../../../src/schemas/tags.ts";
 
 class PlainSchema implements Schema {
   readonly type = "AVRO";
+  readonly model = null;
   readonly recordName = null;
   readonly canonical: string;
   readonly normalized: string;

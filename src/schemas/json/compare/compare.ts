@@ -8,7 +8,7 @@ import { describe } from "./descriptions.ts";
 import { finding, type Findings, NOTHING } from "./finding.ts";
 import { compareObjects } from "./objects.ts";
 import { compareNumbers, compareStrings, compareValues } from "./scalars.ts";
-import { Pairs } from "./pairs.ts";
+import { Pairs } from "../../pairs.ts";
 import { type Shape, Shapes } from "./shapes.ts";
 
 /** How many comparisons may wait for each other before one is put off. */
@@ -74,16 +74,13 @@ class Comparison {
     this.#depth++;
     const found = this.#compareKinds(writer, reader);
     this.#depth--;
-    this.#known.set(writer, reader, found);
-    return found;
+    return this.#known.set(writer, reader, found);
   }
 
   #compareLater(writer: Shape, reader: Shape): Findings {
     const known = this.#later.get(writer, reader);
     if (known !== undefined) return known.found;
-    const later = { writer, reader, found: NOTHING };
-    this.#later.set(writer, reader, later);
-    this.#putOff.push(later);
+    this.#putOff.push(this.#later.set(writer, reader, { writer, reader, found: NOTHING }));
     return NOTHING;
   }
 

@@ -1,6 +1,5 @@
 /** Compares schemas of strings and numbers, and lists of allowed values. */
 
-import { isMultiple } from "../numbers.ts";
 import type { Fields } from "../unify.ts";
 import { compareLimits, finding, type Findings, NOTHING } from "./finding.ts";
 import type { Shape } from "./shapes.ts";
@@ -29,6 +28,12 @@ function compareMultiples(before: number | undefined, after: number | undefined)
   if (before === undefined) return finding("MULTIPLE_OF_ADDED", "multipleOf");
   if (isMultiple(before, after)) return NOTHING;
   return finding(isMultiple(after, before) ? "MULTIPLE_OF_EXPANDED" : "MULTIPLE_OF_CHANGED", "multipleOf");
+}
+
+/** Whether a number is a multiple of another one. Numbers such as 0.1 are not exact, and neither is their quotient. */
+function isMultiple(number: number, of: number): boolean {
+  const times = number / of;
+  return Math.abs(times - Math.round(times)) <= 1e-9 * Math.max(1, Math.abs(times) * 1e-6);
 }
 
 type Values = Shape & { readonly kind: "enum" };

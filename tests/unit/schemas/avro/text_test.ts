@@ -168,12 +168,3 @@ Deno.test("what is no schema is refused with the reason", () => {
     );
   }
 });
-
-Deno.test("types that lie in each other by name are bounded, too", () => {
-  const chain = Array.from(
-    { length: 20_000 },
-    (_, at) =>
-      `{"type":"record","name":"R${at}","fields":[{"name":"a","type":"${at === 0 ? "int" : `R${at - 1}`}"}]}`,
-  );
-  assert.throws(() => parseAvro(`[${chain}]`, NONE), /deeper than 512/);
-});

@@ -211,3 +211,22 @@ Deno.test("data that must be a schema is checked as one", () => {
 Deno.test("a schema that only refers to itself refuses data with a reason", () => {
   assert.match(problemOf({ allOf: [{ $ref: "#" }] }, "1"), /^the schema cannot check this data/);
 });
+
+Deno.test("integers that are the same double are told apart by limits, constants and uniqueItems", () => {
+  for (
+    const [text, valid, invalid] of [
+      [`{"maximum":9223372036854775807}`, "9223372036854775806", "9223372036854775808"],
+      [`{"minimum":-9007199254740992,"maximum":1e30}`, "-9007199254740992", "-9007199254740993"],
+      [`{"const":9007199254740993}`, "9007199254740993", "9007199254740992"],
+      [`{"uniqueItems":true}`, "[9007199254740993,9007199254740992]", "[9007199254740993,9007199254740993]"],
+    ] as const
+  ) {
+    const schema = parseJsonSchema(text, new Map());
+    assert.equal(schema.decode(schema.encode(valid)), valid);
+    assert.throws(() => schema.encode(invalid), /must/, invalid);
+  }
+  assert.throws(
+    () => parseJsonSchema(`{"maximum":9223372036854775807}`, new Map()).encode("9223372036854775808"),
+    /is 9223372036854775808, but must be at most 9223372036854775807/,
+  );
+});

@@ -254,3 +254,28 @@ Deno.test("times and numbers that would be stored as other values are refused, w
     `{"paidAt":"2024-02-29T00:00:00Z","wait":"-1.500s","extra":{"a":[10000000000000000,${day}]},"text":${day}}`;
   assert.equal(schema.decode(schema.encode(valid)), valid);
 });
+
+Deno.test("a negative zero keeps its sign", () => {
+  const schema = parseProtobuf(
+    `syntax = "proto3"; message M { float a = 1; repeated double b = 2; }`,
+    new Map(),
+  );
+  const json = `{"a":-0.0,"b":[0,-0.0]}`;
+  assert.equal(schema.decode(schema.encode(json)), json);
+});
+
+Deno.test("a value never takes bytes of its neighbours, nor is it read with another wire type", () => {
+  const schema = parseProtobuf(
+    `syntax = "proto3"; message M { M m = 1; repeated int32 a = 2; repeated float b = 3; int32 c = 4; }`,
+    new Map(),
+  );
+  for (
+    const [data, reason] of [
+      ["000a01202001", /^m: field 4 ends 1 bytes after its message/],
+      ["001201802001", /^a: the last packed number is incomplete/],
+      ["001a02000020012001", /^b: the last packed number is incomplete/],
+      ["00220105", /field 4 has wire type 2; expected 0/],
+      ["0024", /wire type 4 is invalid here/],
+    ] as const
+  ) assert.throws(() => schema.decode(fromHex(data)), (error: Error) => reason.test(error.message), data);
+});

@@ -79,11 +79,6 @@ service Orders {
 }
 `.replaceAll("__", "  ");
 
-Deno.test("a schema has a limit of types", () => {
-  const types = Array.from({ length: 5_001 }, (_, index) => `message M${index} {}`);
-  assert.throws(() => parseProtobuf(types.join(" "), new Map()), /at most 5000 messages and enums/);
-});
-
 Deno.test("the canonical text has the order and white space of Confluent's registry", () => {
   assert.equal(canonicalOf(WRITTEN), CANONICAL);
   assert.equal(canonicalOf(CANONICAL), CANONICAL);
@@ -185,7 +180,6 @@ Deno.test("schemas that are not sound are refused with the reason", () => {
     [`syntax = "proto3"; ${"message M {".repeat(10_000)}`, /levels of messages/],
     [`syntax = "proto3"; option (a) = ${"{a:".repeat(10_000)}`, /levels of messages/],
     ["/*".padEnd(100_000, "*"), /end of a comment/],
-    [`package ${"a.".repeat(100_000)}a;`, /at most 100 parts/],
     ["nonsense", /base64|line 1/],
     [`${"a".repeat(1_000_000)};`, /line 1/],
     [`aaaa${" ".repeat(1_000_000)};`, /line 1/],
