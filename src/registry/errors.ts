@@ -89,5 +89,11 @@ export const refusals = {
   invalidRules: (why: string) => new RegistryError(42210, why),
   contextNotEmpty: (context: string) =>
     new RegistryError(42211, `The specified context '${context}' is not empty.`),
+  full: (sizeBytes: number, maxBytes: number) =>
+    new RegistryError(
+      42209,
+      `The registry is full: it has ${sizeBytes} of ${maxBytes} bytes (schema.registry.max.bytes). ` +
+        "Raise that config, or delete versions permanently.",
+    ),
   tooLarge: () => new RegistryError(42209, "Register operation failed because schema is too large"),
 } as const;

@@ -54,6 +54,8 @@ export function mayBeNumbers(name: SchemaName): string {
 const MAX_IDLE_MS = 300_000;
 /** The delay before a schema is requested again, in milliseconds: one that is unavailable, or that may have changed. */
 const RETRY_MS = 30_000;
+/** The same for an unknown schema, which may be imported at any time. */
+const UNKNOWN_MS = 1_000;
 /** How many schemas are fetched in parallel. */
 const MAX_TOGETHER = 100;
 /** Error codes from here on mean that the registry failed, and say nothing about the schema. */
@@ -151,7 +153,8 @@ export class FoundSchemas<Found extends FoundSchema> {
       if (typeof code !== "number" || code < REFUSALS || code >= OUTAGES) throw error;
       result = messageOf(error);
     }
-    byName.set(name, { result, untilMs: this.#nowMs() + RETRY_MS, isProven: before?.isProven ?? false });
+    const untilMs = this.#nowMs() + (result === UNKNOWN ? UNKNOWN_MS : RETRY_MS);
+    byName.set(name, { result, untilMs, isProven: before?.isProven ?? false });
   }
 }
 

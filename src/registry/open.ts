@@ -52,5 +52,6 @@ export function openRegistry(
     }),
     defaultLevel: config.get("schema.registry.compatibility.level").toUpperCase(),
     isStrict: config.get("schema.providers.avro.validate.defaults"),
+    maxBytes: config.get("schema.registry.max.bytes"),
   });
 }

@@ -7,7 +7,7 @@ import type { RegistryRecord, StoredSchema } from "./records.ts";
 import type { Basis, Decision } from "./registry.ts";
 import { checkRules } from "./rules.ts";
 import { canonical, checkFlaws, findRegistered, findSame, findVerbatim, type SentSchema } from "./sent.ts";
-import type { Content, RegistryState } from "./state.ts";
+import { type Content, type RegistryState, sizeOf } from "./state.ts";
 import { contextOf, DEFAULT_CONTEXT } from "./subjects.ts";
 import { withTags } from "./tagging.ts";
 
@@ -121,9 +121,10 @@ function idFor(schema: SentSchema, { state }: Basis): number {
 function stored(
   { subject, schemaType, references, metadata, ruleSet, schema }: SentSchema,
   place: Pick<StoredSchema, "id" | "version">,
-  { state }: Basis,
+  { state, maxBytes }: Basis,
 ): Decision<StoredSchema> {
   const value = { subject, ...place, schemaType, references, metadata, ruleSet, schema, deleted: false };
+  if (state.sizeBytes + sizeOf(value) > maxBytes) throw refusals.full(state.sizeBytes, maxBytes);
   const context = contextOf(subject);
   const isNew = context !== DEFAULT_CONTEXT && !state.contexts.includes(context);
   const replaced = state.version(subject, place.version, "with");

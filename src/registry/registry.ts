@@ -29,6 +29,8 @@ export interface Basis {
   readonly defaultLevel: string;
   /** Whether new schemas must have no flaws. */
   readonly isStrict: boolean;
+  /** `schema.registry.max.bytes`: no version is added beyond it. */
+  readonly maxBytes: number;
 }
 
 /** Decides on a change. Throws {@link RegistryError}. It may be called again when another node wrote first. */
@@ -42,6 +44,7 @@ export interface RegistryParts {
   readonly logger: Pick<Logger, "warn">;
   readonly defaultLevel: string;
   readonly isStrict: boolean;
+  readonly maxBytes: number;
 }
 
 /** How long a change is tried, in milliseconds. */
@@ -67,8 +70,8 @@ export class Registry {
    * id.
    */
   get known(): Basis {
-    const { topic, logger, defaultLevel, isStrict } = this.#parts;
-    return { state: topic.state, schemas: this.#schemas, logger, defaultLevel, isStrict };
+    const { topic, logger, defaultLevel, isStrict, maxBytes } = this.#parts;
+    return { state: topic.state, schemas: this.#schemas, logger, defaultLevel, isStrict, maxBytes };
   }
 
   /** Resolves when {@link known} is the newest state. Throws {@link RegistryError} when it cannot be read. */

@@ -126,6 +126,14 @@ export async function candidateOf(sent: SentSchema, basis: Basis): Promise<Candi
 
 /** Throws for a flaw in a new schema that must have none. */
 export function checkFlaws({ facts, text }: Canonical, { isStrict, state }: Basis): void {
+  const targets = new Map<string, string>();
+  // A schema that is imported with its id stays as the other registry has accepted it.
+  for (const { name, subject, version } of text.id === null ? text.references : []) {
+    const target = `version ${version} of "${subjectSeenFrom(contextOf(text.subject), subject)}"`;
+    const other = targets.get(name) ?? target;
+    if (other !== target) throw unusable(text, `the reference "${name}" names both ${other} and ${target}`);
+    targets.set(name, target);
+  }
   const isChecked = text.normalize || (state.configFor(text.subject)?.validateNewSchemas ?? isStrict);
   if (facts.flaw && isChecked) throw unusable(text, facts.flaw);
 }

@@ -18,6 +18,9 @@ export type Deleted = "without" | "with" | "only";
 /** The parts by which schemas are compared. */
 export type Content = Pick<StoredSchema, "schemaType" | "schema" | "references" | "metadata" | "ruleSet">;
 
+/** The memory that a version takes besides its texts. */
+const VERSION_BYTES = 256;
+
 /** The schemas of a context: each one has its own ids. */
 class Context {
   readonly byId = new Map<number, StoredSchema[]>();
@@ -38,6 +41,9 @@ export class RegistryState {
   #unindexed: Set<StoredSchema> | null = null;
   readonly #configs = new Map<string | null, RegistryConfig>();
   readonly #modes = new Map<string | null, string>();
+
+  /** About how much memory all versions take, also the softly deleted ones, in bytes. */
+  sizeBytes = 0;
 
   /** Whether nothing was ever registered, or nothing was read yet. */
   get isEmpty(): boolean {
@@ -252,6 +258,7 @@ export class RegistryState {
     const name = contextOf(subject);
     const context = this.#context(name);
     context.isListed = true;
+    this.sizeBytes += sizeOf(schema);
     addTo(context.byId, id, schema);
     context.idOf.set(contentKey(schema), id);
     context.maxId = Math.max(context.maxId, id);
@@ -269,6 +276,7 @@ export class RegistryState {
     const schema = versions?.find((one) => one.version === version);
     if (versions === undefined || schema === undefined) return;
     versions.splice(versions.indexOf(schema), 1);
+    this.sizeBytes -= sizeOf(schema);
     this.#unindexed?.delete(schema);
     if (this.#byGuid !== null) { for (const guid of guidsOf(schema)) this.#byGuid.get(guid)?.delete(schema); }
     if (versions.length === 0) this.#subjects.delete(subject);
@@ -295,6 +303,11 @@ function contentKey({ schemaType, schema, references, metadata, ruleSet }: Conte
   }
   const named = references.map(({ name, subject, version }) => [name, subject, version]);
   return `${JSON.stringify([schemaType, named, metadata, ruleSet])}\n${schema}`;
+}
+
+/** The share of a version in {@link RegistryState.sizeBytes}. */
+export function sizeOf(schema: StoredSchema): number {
+  return VERSION_BYTES + schema.subject.length + contentKey(schema).length;
 }
 
 function referenceKey({ subject, version }: Pick<SchemaReference, "subject" | "version">): string {

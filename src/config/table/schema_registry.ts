@@ -29,6 +29,11 @@ export const schemaRegistryConfigs = {
     false,
     { acts: true, own: true },
   ),
+  "schema.registry.max.bytes": long(
+    "The total size of all versions of all subjects, above which the registry refuses new ones.",
+    134_217_728,
+    { min: 1, acts: true, own: true },
+  ),
   "schema.job.max.ms": long(
     "How much processor time it may take to parse or compare a schema, or to check, decode or encode one record.",
     5_000,

@@ -278,7 +278,9 @@ function longOf(value) {
   if (!(value instanceof WrittenNumber))
     return null;
   const number = Number(value.text);
-  return parseLong(value.text) ?? (Number.isSafeInteger(number) ? number : null);
+  const [, whole = "", fraction = "", exponent = 0] = /(\\d+)\\.?(\\d*)(?:e(.+))?/i.exec(value.text) ?? [];
+  const hasFraction = /[1-9]/.test((whole + fraction).slice(Math.max(0, whole.length + Number(exponent))));
+  return parseLong(value.text) ?? (Number.isSafeInteger(number) && !hasFraction ? number : null);
 }
 var MAX_NESTING = 512;
 function parseExact(text) {

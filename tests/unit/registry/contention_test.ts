@@ -46,6 +46,7 @@ Deno.test("registry: nodes that write at once all come to an end, also where a c
         logger: silentLogger,
         defaultLevel: "NONE",
         isStrict: false,
+        maxBytes: Infinity,
       });
       return (async () => {
         for (let number = 0; number < CHANGES; number++) {

@@ -51,7 +51,7 @@ class MemoryTopic {
   }
 }
 
-export function memoryRegistry(): { registry: Registry; topic: MemoryTopic } {
+export function memoryRegistry({ maxBytes = Infinity } = {}): { registry: Registry; topic: MemoryTopic } {
   const topic = new MemoryTopic();
   const timers = {
     yield: () => Promise.resolve(),
@@ -66,6 +66,7 @@ export function memoryRegistry(): { registry: Registry; topic: MemoryTopic } {
     logger: silentLogger,
     defaultLevel: "BACKWARD",
     isStrict: false,
+    maxBytes,
   });
   return { registry, topic };
 }

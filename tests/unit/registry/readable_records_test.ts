@@ -85,7 +85,8 @@ Deno.test("bytes that only look as if they had schemas are asked for once, and l
   assert.deepEqual(await show([...junk, withId(1)]), [...bytes, "1"]);
   assert.deepEqual(await show(junk), bytes);
   assert.equal(asked.length, 251);
-  time.nowMs = 30_000;
+  // A schema that is imported is found within a second.
+  time.nowMs = 1_000;
   await show(junk.slice(0, 1));
   assert.equal(asked.length, 252);
 });

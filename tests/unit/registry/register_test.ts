@@ -8,8 +8,8 @@ import { findRegistered, lookUp, type SentSchema } from "../../../src/registry/s
 import { changeConfig, changeMode } from "../../../src/registry/settings.ts";
 import { memoryRegistry, sent } from "./memory_registry.ts";
 
-function world() {
-  const { registry, topic } = memoryRegistry();
+function world(limits = {}) {
+  const { registry, topic } = memoryRegistry(limits);
   return {
     registry,
     topic,
@@ -286,4 +286,28 @@ Deno.test("registry: schemas that mean the same are one when they are normalized
   assert.deepEqual(await add("a", "y?,x?"), [2, 2]);
   await refused(42201, add("a", "!"), /there is a ! in it/);
   await refused(42201, add("b", " "), /Empty schema/);
+});
+
+Deno.test("registry: a full registry refuses new versions until others are deleted permanently", async () => {
+  const { add, registry } = world({ maxBytes: 3_000 });
+  const text = "x".repeat(1_000);
+  await add("a", text);
+  await add("b", text);
+  await refused(42209, add("c", text), /is full.* of 3000 bytes \(schema.registry.max.bytes\)/);
+  assert.deepEqual(await add("a", text), [1, 1]);
+  await registry.change((basis) => deleteSubject("a", basis, false));
+  await refused(42209, add("c", text));
+  await registry.change((basis) => deleteSubject("a", basis, true));
+  assert.deepEqual(await add("c", text), [1, 1]);
+});
+
+Deno.test("registry: one name of a reference cannot stand for two versions", async () => {
+  const { add } = world();
+  await add("a", "x");
+  await add("b", "y");
+  const to = (...subjects: string[]) => ({
+    references: subjects.map((subject) => ({ name: "r", subject, version: 1 })),
+  });
+  await refused(42201, add("c", "@r", to("a", "b")), /"r" names both version 1 of "a" and version 1 of "b"/);
+  assert.deepEqual(await add("c", "@r", to("a", "a")), [3, 1]);
 });
