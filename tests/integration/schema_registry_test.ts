@@ -265,3 +265,12 @@ registryTest("any Accept that allows JSON is answered", async ({ rest }) => {
   const { scope } = await rest.done("GET", "/v1/metadata/id");
   assert.ok(scope.clusters["kafka-cluster"]);
 });
+
+registryTest("a full registry refuses new versions and serves those that it has", async (node) => {
+  const large = (name: string) => ({
+    schema: JSON.stringify({ type: "fixed", name, size: 1, doc: "x".repeat(900) }),
+  });
+  assert.deepEqual(await node.rest.done("POST", "/subjects/a/versions", large("A")), { id: 1 });
+  await refuses(node, 42209, "POST", "/subjects/b/versions", large("B"));
+  assert.deepEqual(await node.rest.done("POST", "/subjects/a/versions", large("A")), { id: 1 });
+}, { "schema.registry.max.bytes": 2_000 });
