@@ -1,15 +1,16 @@
 /** Removes differences between schemas that mean the same. */
 
-import { clone } from "@bufbuild/protobuf";
+import { clone, isMessage } from "@bufbuild/protobuf";
 import {
-  type DescriptorProto,
-  type EnumDescriptorProto,
+  DescriptorProtoSchema,
+  EnumDescriptorProtoSchema,
   type FileDescriptorProto,
   FileDescriptorProtoSchema,
   type UninterpretedOption,
 } from "@bufbuild/protobuf/wkt";
 
 import { compareTexts } from "../../core/lists.ts";
+import { setOptions } from "./option_parser.ts";
 import { holdersIn } from "./options.ts";
 import { parseFile } from "./parser.ts";
 import { printFile } from "./print.ts";
@@ -22,28 +23,24 @@ export function normalize(resolved: FileDescriptorProto): FileDescriptorProto {
   const file = clone(FileDescriptorProtoSchema, resolved);
   if (file.syntax === "proto2") file.syntax = "";
   sortImports(file);
-  for (const { of: { options } } of holdersIn(file)) {
-    options?.uninterpretedOption.sort((a, b) => compareTexts(nameOf(a), nameOf(b)));
+  for (const { of } of holdersIn(file)) {
+    of.options?.uninterpretedOption.sort((a, b) => compareTexts(nameOf(a), nameOf(b)));
+    of.extension?.sort(byNumber);
+    if (isMessage(of, DescriptorProtoSchema)) of.field.sort(byNumber);
+    else if (!isMessage(of, EnumDescriptorProtoSchema)) continue;
+    else of.value.sort((a, b) => byNumber(a, b) || compareTexts(a.name, b.name));
+    of.reservedRange.sort((a, b) => a.start - b.start);
+    of.reservedName.sort();
   }
-  file.extension.sort(byNumber);
-  file.enumType.forEach(sortEnum);
-  file.messageType.forEach(sortMessage);
   return file;
 }
 
 /** The canonical text of a schema without custom options, which are extensions, and without extensions of its own. */
 export function withoutExtensions(canonical: string): string {
   const file = parseFile(canonical);
-  for (const { of: { options } } of holdersIn(file)) {
-    if (options === undefined) continue;
-    options.uninterpretedOption = options.uninterpretedOption.filter(({ name }) => !name[0]!.isExtension);
-  }
-  file.extension = [];
-  const messages = [...file.messageType];
-  // The list grows while it is walked over.
-  for (const message of messages) {
-    message.extension = [];
-    messages.push(...message.nestedType);
+  for (const { of } of holdersIn(file)) {
+    if (of.extension !== undefined) of.extension = [];
+    setOptions(of, of.options?.uninterpretedOption.filter(({ name }) => !name[0]!.isExtension) ?? []);
   }
   return printFile(file);
 }
@@ -59,27 +56,8 @@ function sortImports(file: FileDescriptorProto): void {
   file.weakDependency = placesOf(isWeak);
 }
 
-function sortMessage(message: DescriptorProto): void {
-  message.field.sort(byNumber);
-  message.extension.sort(byNumber);
-  message.reservedRange.sort(byStart);
-  message.reservedName.sort();
-  message.enumType.forEach(sortEnum);
-  message.nestedType.forEach(sortMessage);
-}
-
-function sortEnum(type: EnumDescriptorProto): void {
-  type.value.sort((a, b) => byNumber(a, b) || compareTexts(a.name, b.name));
-  type.reservedRange.sort(byStart);
-  type.reservedName.sort();
-}
-
 function byNumber(a: { readonly number: number }, b: { readonly number: number }): number {
   return a.number - b.number;
-}
-
-function byStart(a: { readonly start: number }, b: { readonly start: number }): number {
-  return a.start - b.start;
 }
 
 function nameOf({ name }: UninterpretedOption): string {

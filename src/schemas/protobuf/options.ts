@@ -25,7 +25,7 @@ interface Options extends Message {
 /** An element with options, and its scope. */
 interface Holder {
   readonly scope: string;
-  readonly of: Message & { options?: Options | undefined };
+  readonly of: Message & { options?: Options | undefined } & Partial<Pick<DescriptorProto, "extension">>;
 }
 
 /** Adds the interpreted options to a schema, except undeclared ones. The text stays as well. */
