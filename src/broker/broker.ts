@@ -40,14 +40,15 @@ import { PartitionRates } from "./metrics/partition_rates.ts";
 import { MetadataCache } from "./metadata_cache.ts";
 import { MetadataPublisher } from "./metadata_publisher.ts";
 import type { Partition } from "./partition.ts";
+import { type Part, Parts } from "./parts.ts";
 import { Peers } from "./peers.ts";
 import { ProducerIds } from "./producer_ids.ts";
 import { DamagedReplicas } from "./repair/damaged_replicas.ts";
 import { OtherReplicas } from "./repair/other_replicas.ts";
-import { type ReplicaEvents, ReplicaManager } from "./replica_manager.ts";
+import { ReplicaManager } from "./replica_manager.ts";
 import { Replication } from "./replication/replication.ts";
 import { SchemaChecks } from "./schema_checks.ts";
-import type { BrokerParts, Tiering } from "./tiering/tiering.ts";
+import type { Tiering, TieringServices } from "./tiering/tiering.ts";
 import { TopicDescriptions } from "./topic_descriptions.ts";
 import { TransactionCoordinator } from "./transactions/transaction_coordinator.ts";
 
@@ -73,7 +74,7 @@ export interface BrokerOptions {
   /** Validates changes of this broker's own configs, for checks that need this machine; null when they are valid. */
   readonly checkConfigs?: BrokerContext["checkConfigs"];
   /** Makes what moves segments to remote storage; left out where there is none. */
-  readonly tiering?: ((parts: BrokerParts) => Tiering) | undefined;
+  readonly tiering?: ((services: TieringServices) => Tiering) | undefined;
   readonly storeTerms?: LifecycleOptions["storeTerms"];
   /** The schema registry, for topics that have the schemas of their records checked. */
   readonly schemas: () => Promise<RegisteredSchemas>;
@@ -112,7 +113,7 @@ export class Broker {
   readonly #options: BrokerOptions;
   readonly #context: BrokerContext;
   readonly #replication: Replication;
-  readonly #peers: readonly Peers[];
+  readonly #parts = new Parts();
   /**
    * Heartbeats have their own connection. A late one closes it, and other requests on it would be sent again although
    * the controller may have executed them.
@@ -123,13 +124,12 @@ export class Broker {
   readonly #damaged: DamagedReplicas;
   readonly #slowDisks: SlowDisks;
   readonly #publisher: MetadataPublisher;
-  readonly #tiering: Tiering | null;
   /** The ids of the log directories, in their order. */
   #logDirs: readonly Uuid[] = [];
   #stopped = false;
   #heardMs = -Infinity;
 
-  /** The parts are made in the order in which they need each other; what happens to replicas concerns all of them. */
+  /** The parts are made in the order in which they need each other. */
   constructor(options: BrokerOptions) {
     this.#options = options;
     const { platform, config, logger } = options;
@@ -142,13 +142,12 @@ export class Broker {
     const replicas = new ReplicaManager({
       ...{ nodeId: options.nodeId, config, logger, metadata, logs: options.logs, clock, timers },
       hasFailed: (directory) => this.#directories().offline.includes(directory),
-      events: this.#replicaEvents(),
+      events: this.#parts,
     });
     // A marker waits until it is replicated, and nothing else should wait with it.
     const markerPeers = this.#newPeers("markers", metadata);
     const verifierPeers = this.#newPeers("transactions", metadata);
     const repairPeers = this.#newPeers("repair", metadata);
-    this.#peers = [markerPeers, verifierPeers, repairPeers];
     const isPeerAlive = (id: NodeId) => isAlive(metadata.image, id);
     this.#damaged = new DamagedReplicas({
       ...{ logger, clock, timers, logs: options.logs, isAlive: isPeerAlive },
@@ -162,7 +161,7 @@ export class Broker {
     this.#publisher = new MetadataPublisher({
       context: this.#context,
       epoch: () => this.epoch,
-      onInForce: (image, change) => this.#onInForce(image, change),
+      onInForce: (image, change) => this.#parts.onMetadata(change, image),
     });
     this.#replication = this.#newReplication(this.#context);
     this.#assignments = new DirectoryAssignments({
@@ -182,35 +181,65 @@ export class Broker {
     });
     const { nodeId, isInTouch } = this.#context;
     const tellController = () => this.#lifecycle?.tell();
-    const parts = { nodeId, config, logger, platform, replicas, metadata, isInTouch, tellController };
-    this.#tiering = options.tiering?.(parts) ?? null;
+    const services = { nodeId, config, logger, platform, replicas, metadata, isInTouch, tellController };
+    this.#parts.list = this.#listParts(
+      [markerPeers, verifierPeers, repairPeers],
+      options.tiering?.(services),
+    );
     this.handlers = brokerHandlers(this.#context).map((one) => this.#context.quotas.measured(one));
     this.metrics = new BrokerMetrics(this.#context);
   }
 
-  /** Called when the state of replicas changes. */
-  #replicaEvents(): ReplicaEvents {
-    return {
-      onIsrWish: (partition) => this.#replication.isr.onWish(partition),
-      onRole: (partition) => {
-        this.#follow(partition);
-        this.#tiering?.onRole(partition);
+  /** Every part that handles an event or has to be stopped. */
+  #listParts(allPeers: readonly Peers[], tiering: Tiering | undefined): Part[] {
+    const { channel, replicas, groups, transactions, autoTopics, metadata, logMoves, rates, diskGuard } =
+      this.#context;
+    const { isr, fetchers } = this.#replication;
+    return [
+      { stop: () => channel.close() },
+      { stop: () => this.#heartbeats.close() },
+      { stop: () => replicas.close() },
+      groups.shards,
+      groups,
+      transactions.shards,
+      autoTopics,
+      // The parts above are ready for an image before requests see it.
+      { onMetadata: (_, image) => metadata.publish(image), stop: () => metadata.close() },
+      {
+        onMetadata: ({ brokers }) => this.#replication.onBrokers(brokers),
+        onIsrWish: (partition) => isr.onWish(partition),
+        onRole: (partition) => this.#follow(partition),
+        onGone: (partition) => fetchers.onGone(partition),
+        onExpired: (partition) => fetchers.onExpired(partition),
+        stop: () => this.#replication.stop(),
       },
-      onLateRole: (partition) => this.#onLateRole(partition),
-      onLate: (partition) => {
-        this.#onLateRole(partition);
-        this.#assignments.tell(partition);
-        // Its log may have been on its way to another directory.
-        this.#context.logMoves.start();
+      ...allPeers.map((peers): Part => ({
+        onMetadata: ({ brokers }) => peers.onBrokers(brokers),
+        stop: () => peers.close(),
+      })),
+      {
+        onMetadata: (change) => this.#assignments.onMetadata(change),
+        onLate: (partition) => this.#assignments.tell(partition),
+        onMoved: (partition) => this.#assignments.tell(partition),
+        stop: () => this.#assignments.stop(),
       },
-      onGone: (partition) => {
-        this.#replication.fetchers.onGone(partition);
-        this.#tiering?.onGone(partition);
+      {
+        onMetadata: ({ brokers }) => brokers.size > 0 && this.#damaged.wake(),
+        onDamaged: (partition) => this.#damaged.look(partition),
+        stop: () => this.#damaged.wake(),
       },
-      onDamaged: (partition) => this.#damaged.look(partition),
-      onExpired: (partition) => this.#replication.fetchers.onExpired(partition),
-      onMoved: (partition) => this.#assignments.tell(partition),
-    };
+      tiering ?? {},
+      // A log that is opened late may have been on its way to another directory.
+      { onLate: () => logMoves.start(), stop: () => logMoves.stop() },
+      {
+        // Other brokers may be able to take over new partitions from a full disk.
+        onMetadata: ({ topics }) =>
+          topics.size > 0 && this.#directories().full.length > 0 && this.#lifecycle?.tell(),
+        stop: () => diskGuard.stop(),
+      },
+      rates,
+      this.#slowDisks,
+    ];
   }
 
   /** The context of the handlers. */
@@ -358,21 +387,6 @@ export class Broker {
     this.#publisher.onImage(image, change);
   }
 
-  /** The image has been applied, so it may be published. */
-  #onInForce(image: MetadataImage, change: MetadataChange): void {
-    this.#context.groups.onMetadata(change);
-    this.#context.transactions.shards.onMetadata(change);
-    this.#context.autoTopics.onMetadata(change);
-    this.#context.metadata.publish(image);
-    this.#replication.onBrokers(change.brokers);
-    for (const peers of this.#peers) peers.onBrokers(change.brokers);
-    this.#assignments.onMetadata(change);
-    if (change.brokers.size > 0) this.#damaged.wake();
-    this.#tiering?.onMetadata(change);
-    // Other brokers may be able to take over new partitions.
-    if (change.topics.size > 0 && this.#directories().full.length > 0) this.#lifecycle?.tell();
-  }
-
   #idOf(directory: string): Uuid | undefined {
     return this.#logDirs[this.#context.replicas.directories.indexOf(directory)];
   }
@@ -409,14 +423,6 @@ export class Broker {
     this.#damaged.look(partition);
     if (this.#damaged.mayFollow(partition)) fetchers.onRole(partition);
     else fetchers.onGone(partition);
-  }
-
-  /** A partition has taken up or suspended the role that the metadata gave it before. */
-  #onLateRole(partition: Partition): void {
-    this.#follow(partition);
-    this.#context.groups.shards.onRole(partition);
-    this.#context.transactions.shards.onRole(partition);
-    this.#tiering?.onRole(partition);
   }
 
   /** Registers with the controller and resolves when clients may be served. */
@@ -485,21 +491,7 @@ export class Broker {
   /** Ends waiting requests, so that clients get their answers before the server stops. The logs stay open. */
   stop(): void {
     this.#stopped = true;
-    this.#replication.stop();
-    this.#assignments.stop();
-    this.#context.diskGuard.stop();
-    this.#slowDisks.stop();
-    this.#tiering?.stop();
-    this.#context.logMoves.stop();
-    this.#context.rates.stop();
-    this.#context.groups.shards.close();
-    this.#context.transactions.shards.close();
-    for (const peers of this.#peers) peers.close();
-    this.#context.replicas.close();
-    this.#damaged.wake();
-    this.#context.metadata.close();
-    this.#context.channel.close();
-    this.#heartbeats.close();
+    this.#parts.stop();
   }
 }
 

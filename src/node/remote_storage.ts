@@ -2,7 +2,7 @@
 
 import { ClusterStore } from "../broker/tiering/cluster_store.ts";
 import { StoreFollower } from "../broker/tiering/follow_store.ts";
-import { type BrokerParts, Tiering } from "../broker/tiering/tiering.ts";
+import { type TieringServices, Tiering } from "../broker/tiering/tiering.ts";
 import type { ObjectStore } from "../tier/object_store.ts";
 import { ReadOnlyStore } from "../tier/read_only_store.ts";
 import type { StoreNote } from "../tier/store_note.ts";
@@ -32,7 +32,7 @@ export class RemoteStorage {
   }
 
   /** Makes the part that moves the broker's segments. The broker stops it. */
-  tieringFor(broker: BrokerParts): Tiering {
+  tieringFor(broker: TieringServices): Tiering {
     const { times } = this.#parts;
     if (broker.config.get("remote.storage.read.only")) {
       const store = new ReadOnlyStore(this.#parts.store);

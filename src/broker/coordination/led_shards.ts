@@ -60,7 +60,7 @@ export class LedShards<Runner extends Led> implements Iterable<Runner> {
   }
 
   /** A partition took its role later than the metadata said. */
-  onRole(partition: Partition): void {
+  onLateRole(partition: Partition): void {
     if (partition.topic === this.topic) this.#refresh(partition.index);
   }
 
@@ -102,7 +102,7 @@ export class LedShards<Runner extends Led> implements Iterable<Runner> {
     return partitions.some((_, index) => replicas.isAwaited(this.topic, index));
   }
 
-  close(): void {
+  stop(): void {
     for (const shard of this.#shards.values()) shard.unload();
     this.#shards.clear();
   }

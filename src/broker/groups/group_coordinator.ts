@@ -40,7 +40,6 @@ export class GroupCoordinator {
 
   /** Takes up shards that are led here from now on and gives up the others. Called after the replicas are updated. */
   onMetadata(change: MetadataChange): void {
-    this.shards.onMetadata(change);
     const gone: DeletedTopic[] = [];
     let isOther = change.security;
     for (const topic of change.topics.values()) {

@@ -12,9 +12,9 @@ import { MarkedStore } from "../../tier/marked_store.ts";
 import { type ObjectStore, StoreError } from "../../tier/object_store.ts";
 import type { StoreNote } from "../../tier/store_note.ts";
 import { TIER_TIMES, type TierTimes } from "../../tier/tier_times.ts";
-import type { BrokerParts } from "./tiering.ts";
+import type { TieringServices } from "./tiering.ts";
 
-export interface ClusterStoreParts extends BrokerParts {
+export interface ClusterStoreParts extends TieringServices {
   readonly store: ObjectStore;
   readonly url: string;
   readonly note: StoreNote;

@@ -16,7 +16,7 @@ import { StretchLoader } from "../../tier/stretch_loader.ts";
 import { TIER_TIMES } from "../../tier/tier_times.ts";
 import type { Partition } from "../partition.ts";
 import { readChanges, type VersionOf } from "./store_changes.ts";
-import type { BrokerParts } from "./tiering.ts";
+import type { TieringServices } from "./tiering.ts";
 
 /** The state of a partition at its last listing. */
 interface Followed {
@@ -30,7 +30,7 @@ interface Followed {
 /** The rights of a node that follows: its history is that of the writer, and its own writes do nothing. */
 export class StoreFollower implements StoreRights {
   history = History.ANY;
-  readonly #parts: BrokerParts & { readonly store: ObjectStore };
+  readonly #parts: TieringServices & { readonly store: ObjectStore };
   /** Null for the store of an earlier release, which has no list of changes. */
   #versionOf: VersionOf | null = null;
   /** Counts the times that another history has taken the store over. */
@@ -39,7 +39,7 @@ export class StoreFollower implements StoreRights {
   #reading: Promise<void> | null = null;
   readonly #followed = new WeakMap<PartitionTier, Followed>();
 
-  constructor(parts: BrokerParts & { readonly store: ObjectStore }) {
+  constructor(parts: TieringServices & { readonly store: ObjectStore }) {
     this.#parts = parts;
   }
 

@@ -27,7 +27,7 @@ import { StoredRemoval } from "./stored_removal.ts";
 import { StoreLimits } from "./store_limits.ts";
 
 /** The parts of a broker that remote storage uses. */
-export interface BrokerParts {
+export interface TieringServices {
   readonly nodeId: NodeId;
   readonly config: BrokerConfig;
   readonly logger: Logger;
@@ -40,7 +40,7 @@ export interface BrokerParts {
   readonly tellController: () => void;
 }
 
-export interface TieringParts extends Omit<BrokerParts, "tellController"> {
+export interface TieringParts extends Omit<TieringServices, "tellController"> {
   readonly store: ObjectStore;
   /** A {@link StoreFollower} on a node that only reads. */
   readonly rights: StoreRights;

@@ -50,5 +50,5 @@ Deno.test("transactions: while there are no producer ids, those that have one go
   ids.isEmpty = true;
   ids.refill = () => new Promise(() => {});
   assert.deepEqual(await init(null), { errorCode: ErrorCode.NONE, producerId: 0, producerEpoch: 1 });
-  coordinator.shards.close();
+  coordinator.shards.stop();
 });

@@ -1,0 +1,42 @@
+/** The parts of a broker as one list, which passes every event to each part that handles it. */
+
+import type { MetadataChange } from "../metadata/change.ts";
+import type { MetadataImage } from "../metadata/image.ts";
+import type { Partition } from "./partition.ts";
+import type { ReplicaEvents } from "./replica_manager.ts";
+
+/** A part handles the events that concern it. */
+export interface Part extends Partial<ReplicaEvents> {
+  /** The logs and roles of this image are in force. */
+  onMetadata?(change: MetadataChange, image: MetadataImage): void;
+  stop?(): void;
+}
+
+export class Parts implements Required<Part> {
+  /** Events go through the list in its order. The parts stop in the reverse order. */
+  list: readonly Part[] = [];
+
+  readonly onIsrWish = this.#event("onIsrWish");
+  readonly onRole = this.#event("onRole");
+  readonly onLateRole = this.#event("onRole", "onLateRole");
+  readonly onLate = this.#event("onRole", "onLateRole", "onLate");
+  readonly onGone = this.#event("onGone");
+  readonly onDamaged = this.#event("onDamaged");
+  readonly onExpired = this.#event("onExpired");
+  readonly onMoved = this.#event("onMoved");
+
+  onMetadata(change: MetadataChange, image: MetadataImage): void {
+    for (const part of this.list) part.onMetadata?.(change, image);
+  }
+
+  stop(): void {
+    for (const part of this.list.toReversed()) part.stop?.();
+  }
+
+  /** An event of a replica. Some include others: a partition that is opened late also takes its role late. */
+  #event(...names: readonly (keyof ReplicaEvents)[]): (partition: Partition) => void {
+    return (partition) => {
+      for (const name of names) for (const part of this.list) part[name]?.(partition);
+    };
+  }
+}
