@@ -70,9 +70,9 @@ const disks: readonly Mutation[] = [
     name: "acknowledge before the append",
     in: "tryAppend",
     find:
-      'const result = "error" in ready ? ready : found.append(ready.records, { guard, checked: ready.checked });',
-    replace: "const { logEndOffset, logStartOffset } = found.log; const { records } = ready as ReadyBatch; " +
-      "void broker.platform.timers.sleep(1).then(() => found.append(records.slice())); " +
+      "const result = verdict ?? partition.append(offer.records, { guard: offer.guard, checked: offer.checked });",
+    replace: "const { logEndOffset, logStartOffset } = partition.log; " +
+      "void broker.platform.timers.sleep(1).then(() => partition.append(offer.records.slice())); " +
       "const result = { error: null, baseOffset: logEndOffset, lastOffset: logEndOffset - 1, logAppendTimeMs: -1, " +
       "logStartOffset, duplicate: false } as AppendResult;",
   },

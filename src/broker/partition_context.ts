@@ -4,8 +4,8 @@ import type { Uuid } from "../core/ids.ts";
 import type { Clock } from "../platform/platform.ts";
 import type { BrokerCounters } from "../metrics/traffic.ts";
 import type { Partition } from "./partition.ts";
+import type { Admission } from "./produce/admission.ts";
 import type { IsrMember, LeaderContext } from "./replication/leader_state.ts";
-import type { SchemaRules } from "./schema_rules.ts";
 import type { ThrottledSides } from "./replication/replication_quota.ts";
 
 /** The identity of the partition, which never changes. */
@@ -18,8 +18,8 @@ export interface PartitionIdentity {
 /** The settings of its topic. */
 export interface PartitionSettings {
   readonly minInSyncReplicas: number;
-  /** Null where schemas are not checked. */
-  readonly schemaRules: SchemaRules | null;
+  /** The steps that the batches of producers pass. */
+  readonly admission: Admission;
   /** Where its replication is throttled while it is not in sync (KIP-73). */
   readonly throttled: ThrottledSides;
 }

@@ -2,24 +2,19 @@
 
 import { type Steps, waitFor } from "../core/steps.ts";
 import type { AppendRefused, AppendResult } from "../log/append_result.ts";
+import { within } from "../platform/within.ts";
 import { ErrorCode } from "../protocol/error_codes.ts";
-import { PROGRAMS_TOPIC } from "../protocol/records/stream_programs.ts";
 import type { ProduceRequest, ProduceResponse } from "../protocol/messages/00_produce.ts";
-import { BatchCursor, verifyBatch } from "../records/batch.ts";
 import { TopicRight } from "../security/acl/rights.ts";
 import type { RequestContext } from "../server/registry.ts";
 import { appendErrorCode } from "./append_errors.ts";
 import type { BrokerContext } from "./context.ts";
 import type { LongBatches } from "./long_batches.ts";
-import { within } from "../platform/within.ts";
 import type { Partition } from "./partition.ts";
-import { mayWritePrograms, signedBatch } from "./program_records.ts";
-import { inTopicCodec, type ReadyBatch } from "./recompression.ts";
-import { isInternalTopic } from "../core/topic_names.ts";
-import { admissionRefusal } from "./transactions/errors.ts";
+import { ACKS_ALL, type Offer, prepare, type Prepared, type Verdict } from "./produce/admission.ts";
 import type { Admissions } from "./transactions/produce_gate.ts";
 
-type PartitionData = ProduceRequest["topicData"][number]["partitionData"][number];
+export type PartitionData = ProduceRequest["topicData"][number]["partitionData"][number];
 type PartitionResponse = ProduceResponse["responses"][number]["partitionResponses"][number];
 /** A result that may still change. */
 export type PartitionResult = { -readonly [K in keyof PartitionResponse]: PartitionResponse[K] };
@@ -35,13 +30,7 @@ export interface Attempt {
   readonly longBatches: LongBatches;
 }
 
-type Prepared = ReadyBatch | AppendRefused;
-
-const ACKS_ALL = -1;
-/** The first version in which zstd may be used (KIP-110). */
-const FIRST_ZSTD_VERSION = 7;
-const ZSTD = 4;
-const FROM_PRODUCER = { fromProducer: true };
+const NO_RECORDS = new Uint8Array(0);
 
 /**
  * Appends a batch and returns the result. A batch that takes long to decompress is prepared first, in steps, while
@@ -53,11 +42,8 @@ export function appendBatch(
   data: PartitionData,
   attempt: Attempt,
 ): PartitionResult | Steps<PartitionResult> {
-  const sent = topic === PROGRAMS_TOPIC
-    ? { ...data, records: signedBatch(data.records, attempt.context.connection.principal) }
-    : data;
-  const answer = tryAppend(broker, topic, sent, { attempt });
-  if (answer instanceof Promise) return appendPrepared(broker, topic, sent, { attempt, preparing: answer });
+  const answer = tryAppend(broker, topic, data, { attempt });
+  if (answer instanceof Promise) return appendPrepared(broker, topic, data, { attempt, preparing: answer });
   if (answer.errorCode !== ErrorCode.NONE) countRefusal(broker, topic, data.index);
   return answer;
 }
@@ -93,70 +79,49 @@ function tryAppend(
   if (!broker.access.allows(attempt.context, TopicRight.WRITE, name)) {
     return refuse(data.index, ErrorCode.TOPIC_AUTHORIZATION_FAILED);
   }
-  if (name === PROGRAMS_TOPIC && !mayWritePrograms(broker.access, attempt.context)) {
-    return refuse(data.index, ErrorCode.CLUSTER_AUTHORIZATION_FAILED);
-  }
   if (acks < -1 || acks > 1) return refuse(data.index, ErrorCode.INVALID_REQUIRED_ACKS);
-  const found = broker.replicas.leaderOf(name, data.index);
-  if (typeof found === "number") return refuse(data.index, found);
-  // The prepared batch is already checked, and the request's bytes may be gone with the connection.
-  const problem = prepared === undefined ? checkBatch(name, data, attempt) : null;
-  if (problem !== null) return problem;
-  const guard = attempt.admissions?.get(data) ?? null;
-  if (typeof guard === "number") {
-    return refuse(data.index, guard, admissionRefusal(guard));
+  const partition = broker.replicas.leaderOf(name, data.index);
+  if (typeof partition === "number") return refuse(data.index, partition);
+  const records = data.records ?? NO_RECORDS;
+  const offer: Offer = { broker, attempt, partition, data, records, checked: undefined, guard: null };
+  const verdict = admit(offer, prepared);
+  if (verdict instanceof Promise) return verdict;
+  if (verdict !== null && "errorCode" in verdict) {
+    return refuse(data.index, verdict.errorCode, verdict.message);
   }
-  if (found.tier !== null && broker.config.get("remote.storage.read.only")) {
-    const message =
-      `produce: "${name}" is read-only: this node serves it from the remote storage of another cluster`;
-    return refuse(data.index, ErrorCode.POLICY_VIOLATION, message);
-  }
-  if (found.tier?.isEndUnknown === true) {
-    const message = "produce: the log is empty, and its end offset is not yet loaded from remote storage";
-    return refuse(data.index, ErrorCode.LEADER_NOT_AVAILABLE, message);
-  }
-  if (acks === ACKS_ALL && !found.hasEnoughInSync) {
-    return refuse(data.index, ErrorCode.NOT_ENOUGH_REPLICAS);
-  }
-  if (!broker.diskGuard.admits(broker.replicas.directoryOf(found), data.records!.length)) {
-    return refuse(data.index, ErrorCode.KAFKA_STORAGE_ERROR, "produce: the disk is nearly full");
-  }
-  const topic = broker.replicas.configOf(name);
-  const { schemaRules: rules } = found.settings;
-  // The log refuses damaged batches before anything is decompressed.
-  if (rules !== null && prepared === undefined && verifyBatch(data.records!, 0, FROM_PRODUCER) === null) {
-    const ready = attempt.longBatches.prepare(data.records!, { topic, log: found.log.config });
-    return withSchemas(ready, (records) => broker.schemaChecks.check(records, { topic: name, rules }));
-  }
-  const ready = prepared ?? inTopicCodec(data.records!, topic);
-  const result = "error" in ready ? ready : found.append(ready.records, { guard, checked: ready.checked });
-  if (result.error === "needs-slices") {
-    return attempt.longBatches.prepare(data.records!, { topic, log: found.log.config });
-  }
-  if (result.error !== null) {
-    // A new leader may have the missing records. Producers take this error for data loss, librdkafka for a permanent
-    // one.
-    const isDoubtful = result.error === "out-of-order-sequence" && !broker.isInTouch();
-    const errorCode = isDoubtful ? ErrorCode.NOT_LEADER_OR_FOLLOWER : appendErrorCode[result.error];
-    const refusal = { ...refuse(data.index, errorCode, result.message), recordErrors: errorsOf(result) };
-    // With it a producer sees whether its earlier records were deleted (KIP-360).
-    return isWhole(result) ? { ...refusal, logStartOffset: found.log.logStartOffset } : refusal;
-  }
-  const taken = result.duplicate ? 0 : result.lastOffset - result.baseOffset + 1;
-  const bytes = result.duplicate ? 0 : (ready as ReadyBatch).records.length;
-  broker.replicas.counters.onAppend(found.traffic, bytes, taken);
+  const result = verdict ?? partition.append(offer.records, { guard: offer.guard, checked: offer.checked });
+  if (result.error === "needs-slices") return prepare(offer);
+  if (result.error !== null) return refusalOfLog(offer, result);
+  const count = result.duplicate ? 0 : result.lastOffset - result.baseOffset + 1;
+  broker.replicas.counters.onAppend(partition.traffic, result.duplicate ? 0 : offer.records.length, count);
   const answer = accepted(data.index, result);
-  if (acks !== 0) awaitAcks(broker, found, { answer, endOffset: result.lastOffset + 1 }, attempt);
+  if (acks !== 0) awaitAcks(broker, partition, { answer, endOffset: result.lastOffset + 1 }, attempt);
   return answer;
 }
 
-/** A batch that was prepared, unless its records are refused because of their schemas. */
-async function withSchemas(
-  preparing: Promise<Prepared>,
-  check: (records: Uint8Array) => Promise<AppendRefused | null>,
-): Promise<Prepared> {
-  const ready = await preparing;
-  return "error" in ready ? ready : await check(ready.checked?.rewritten ?? ready.records) ?? ready;
+/** Passes a batch through the steps of its topic; null when it may be appended. */
+function admit(offer: Offer, prepared: Prepared | undefined): Verdict {
+  const { steps, rechecks } = offer.partition.settings.admission;
+  if (prepared !== undefined) {
+    if ("error" in prepared) return prepared;
+    // The bytes of the request may be gone with the connection.
+    offer.records = prepared.records;
+    offer.checked = prepared.checked;
+  }
+  for (const step of prepared === undefined ? steps : rechecks) {
+    const verdict = step(offer);
+    if (verdict !== null) return verdict;
+  }
+  return null;
+}
+
+function refusalOfLog({ broker, partition, data }: Offer, refused: AppendRefused): PartitionResult {
+  // A new leader may have the missing records. Producers take this error for data loss, librdkafka for a permanent one.
+  const isDoubtful = refused.error === "out-of-order-sequence" && !broker.isInTouch();
+  const errorCode = isDoubtful ? ErrorCode.NOT_LEADER_OR_FOLLOWER : appendErrorCode[refused.error];
+  const refusal = { ...refuse(data.index, errorCode, refused.message), recordErrors: errorsOf(refused) };
+  // With it a producer sees whether its earlier records were deleted (KIP-360).
+  return isWhole(refused) ? { ...refusal, logStartOffset: partition.log.logStartOffset } : refusal;
 }
 
 /** Adds the condition of the acknowledgement to the waits, once. */
@@ -191,55 +156,6 @@ function errorOfWait(partition: Partition, outcome: boolean | null): number {
   }
   // All replicas in sync have it, but they are now fewer than min.insync.replicas.
   return partition.hasEnoughInSync ? ErrorCode.NONE : ErrorCode.NOT_ENOUGH_REPLICAS_AFTER_APPEND;
-}
-
-/** Checks of a produce request beyond those of the log. */
-function checkBatch(
-  topic: string,
-  { index, records }: PartitionData,
-  { request, context }: Attempt,
-): PartitionResult | null {
-  if (isInternalTopic(topic)) {
-    return refuse(
-      index,
-      ErrorCode.INVALID_TOPIC_EXCEPTION,
-      `produce: "${topic}" is an internal topic that only the broker can write`,
-    );
-  }
-  if (records === null || records.length === 0) {
-    const message = topic === PROGRAMS_TOPIC
-      ? `produce: "${topic}" accepts only one valid record batch, uncompressed and not transactional`
-      : "produce: missing record batch";
-    return refuse(index, ErrorCode.INVALID_RECORD, message);
-  }
-  const batch = new BatchCursor(records);
-  if (!batch.next()) {
-    // The log names the error, but a missing batch is no damage that a retry could fix.
-    if (batch.fault !== "truncated") return null;
-    return refuse(index, ErrorCode.INVALID_RECORD, "produce: incomplete record batch");
-  }
-  if (batch.nextAt < records.length) {
-    return refuse(
-      index,
-      ErrorCode.INVALID_RECORD,
-      "produce: expected one record batch per partition, got more",
-    );
-  }
-  if (batch.isTransactional && request.transactionalId === null) {
-    return refuse(
-      index,
-      ErrorCode.TRANSACTIONAL_ID_AUTHORIZATION_FAILED,
-      "produce: missing transactional id for transactional records",
-    );
-  }
-  if (context.apiVersion < FIRST_ZSTD_VERSION && batch.compressionId === ZSTD) {
-    return refuse(
-      index,
-      ErrorCode.UNSUPPORTED_COMPRESSION_TYPE,
-      "produce: zstd requires Produce version 7 or later",
-    );
-  }
-  return null;
 }
 
 function accepted(index: number, result: Extract<AppendResult, { error: null }>): PartitionResult {

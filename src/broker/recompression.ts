@@ -71,9 +71,9 @@ export interface ReadyBatch {
  */
 export function inTopicCodec(
   records: Uint8Array,
-  config: TopicConfig | undefined,
+  config: TopicConfig,
 ): ReadyBatch | AppendRefused {
-  const wanted = config === undefined ? null : recompressionOf(records, config);
+  const wanted = recompressionOf(records, config);
   if (wanted === null) return { records };
   const { batch, mostBytes } = wanted;
   const atOnceBytes = Math.min(mostBytes, AT_ONCE_BYTES);

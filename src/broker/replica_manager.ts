@@ -28,8 +28,8 @@ import { logConfigOf } from "./log_configs.ts";
 import { BrokerCounters } from "../metrics/traffic.ts";
 import { Partition } from "./partition.ts";
 import type { PartitionContext, PartitionSettings } from "./partition_context.ts";
+import { type Admission, admissionOf } from "./produce/admission.ts";
 import { type ReplicationQuotas, throttledSides } from "./replication/replication_quota.ts";
-import { schemaRulesOf } from "./schema_rules.ts";
 import type { Platform, Timer } from "../platform/platform.ts";
 
 export interface ReplicaManagerParts
@@ -67,6 +67,7 @@ interface HostedTopic {
   readonly id: Uuid;
   readonly name: string;
   config: TopicConfig;
+  admission: Admission;
   /** By index; undefined where this broker has no replica. */
   readonly partitions: (Partition | undefined)[];
   /** The partitions whose logs are not open, by index. */
@@ -367,7 +368,8 @@ export class ReplicaManager {
     let hosted = this.#byId.get(topic.id);
     if (hosted === undefined) {
       const config = this.#parts.config.topic(topicConfigs(image, topic.name));
-      hosted = { id: topic.id, name: topic.name, config, partitions: [], unopened: new Map() };
+      const admission = admissionOf(topic.name, config);
+      hosted = { id: topic.id, name: topic.name, config, admission, partitions: [], unopened: new Map() };
       this.#byId.set(topic.id, hosted);
       this.#byName.set(topic.name, hosted);
     }
@@ -411,6 +413,7 @@ export class ReplicaManager {
     const hosted = this.#byName.get(name);
     if (hosted === undefined) return;
     hosted.config = this.#parts.config.topic(topicConfigs(image, name));
+    hosted.admission = admissionOf(name, hosted.config);
     const logConfig = logConfigOf(hosted.config);
     for (const partition of hosted.partitions) {
       if (partition === undefined) continue;
@@ -419,10 +422,10 @@ export class ReplicaManager {
     }
   }
 
-  #settingsOf({ config }: HostedTopic, index: number): PartitionSettings {
+  #settingsOf({ config, admission }: HostedTopic, index: number): PartitionSettings {
     return {
       minInSyncReplicas: config["min.insync.replicas"],
-      schemaRules: schemaRulesOf(config),
+      admission,
       throttled: throttledSides(config, index, this.#parts.nodeId),
     };
   }

@@ -1,5 +1,7 @@
 /** Partitions as the replication tests use them: real logs on a disk in memory, and time that stands still. */
 
+import { admissionOf } from "../../src/broker/produce/admission.ts";
+import { BrokerConfig } from "../../src/config/broker_config.ts";
 import { Partition } from "../../src/broker/partition.ts";
 import type { PartitionContext } from "../../src/broker/partition_context.ts";
 import { BrokerCounters } from "../../src/metrics/traffic.ts";
@@ -89,7 +91,7 @@ export async function replicaOn(
   const identity = { topic: "t", topicId: "topic" as Uuid, index: 0 };
   const throttled = { leader: false, follower: false };
   const { minInSyncReplicas = 1 } = options;
-  const start = { state, settings: { minInSyncReplicas, schemaRules: null, throttled } };
+  const start = { state, settings: { minInSyncReplicas, admission: plainAdmission, throttled } };
   return Object.assign(replica, {
     partition: new Partition(identity, log, shared, start),
     log,
@@ -120,3 +122,6 @@ export function fetchFrom(
     logStartOffset: 0,
   });
 }
+
+/** The steps of a topic with the default configs. */
+export const plainAdmission = admissionOf("t", BrokerConfig.of({}).topic(new Map()));

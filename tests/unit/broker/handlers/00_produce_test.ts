@@ -7,6 +7,7 @@ import { BrokerCounters, Traffic } from "../../../../src/metrics/traffic.ts";
 import { ErrorCode } from "../../../../src/protocol/error_codes.ts";
 import type { ProduceRequest, ProduceResponse } from "../../../../src/protocol/messages/00_produce.ts";
 import { batch } from "../../../harness/batches.ts";
+import { plainAdmission } from "../../../harness/replica.ts";
 import { answerOf } from "../../../harness/handler.ts";
 import { noQuotas, openAccess } from "../../../harness/access.ts";
 
@@ -14,7 +15,7 @@ import { noQuotas, openAccess } from "../../../harness/access.ts";
 async function codeOf(
   options: { readonly partition: Record<string, unknown>; readonly isInTouch?: boolean },
 ): Promise<number> {
-  const settings = { schemaRules: null };
+  const settings = { admission: plainAdmission };
   const partition = {
     hasEnoughInSync: true,
     tier: null,

@@ -12,6 +12,7 @@ import { txnMarkerBatch } from "../../../../src/records/txn_marker.ts";
 import type { Access } from "../../../../src/server/access.ts";
 import { openAccess } from "../../../harness/access.ts";
 import { CrashDisk } from "../../../harness/crash_disk.ts";
+import { plainAdmission } from "../../../harness/replica.ts";
 import { answerOf } from "../../../harness/handler.ts";
 import { appended, batchOf, openTinyLog } from "../../../harness/log_world.ts";
 
@@ -27,7 +28,7 @@ function partitionOn(log: PartitionLog) {
     log,
     hasEnoughInSync: true,
     tier: null,
-    settings: { schemaRules: null },
+    settings: { admission: plainAdmission },
     traffic: new Traffic(),
     append: (records: Uint8Array, options: AppendOptions) => log.append(records, { ...options, ...leader }),
     replicated: () => true,

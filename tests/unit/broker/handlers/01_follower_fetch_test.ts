@@ -14,7 +14,7 @@ import { enforceRetention } from "../../../../src/log/retention/retention.ts";
 import { ErrorCode } from "../../../../src/protocol/error_codes.ts";
 import type { FetchRequest, FetchResponse } from "../../../../src/protocol/messages/01_fetch.ts";
 import { batchOf, ManualTime, retentionAt } from "../../../harness/log_world.ts";
-import { replicaOn, stateOf, type TestReplica } from "../../../harness/replica.ts";
+import { plainAdmission, replicaOn, stateOf, type TestReplica } from "../../../harness/replica.ts";
 import { answerOf } from "../../../harness/handler.ts";
 import { noQuotas, openAccess } from "../../../harness/access.ts";
 
@@ -284,7 +284,7 @@ Deno.test("a throttled follower that is not in sync waits for the quota, and the
   const { partition } = world.replicas[0]!;
   partition.settings = {
     minInSyncReplicas: 1,
-    schemaRules: null,
+    admission: plainAdmission,
     throttled: { leader: true, follower: false },
   };
   world.limit.rate = 10;

@@ -1,0 +1,175 @@
+/**
+ * The steps that a producer's batch passes before it is appended. They are chosen when the configs of a topic change,
+ * so a batch pays only for the features that its topic uses.
+ */
+
+import type { TopicConfig } from "../../config/table.ts";
+import { isInternalTopic } from "../../core/topic_names.ts";
+import type { AppendRefused, SoundRecords } from "../../log/append_result.ts";
+import type { VerificationGuard } from "../../log/producers/producer_state.ts";
+import { ErrorCode } from "../../protocol/error_codes.ts";
+import { PROGRAMS_TOPIC } from "../../protocol/records/stream_programs.ts";
+import { BatchCursor, verifyBatch } from "../../records/batch.ts";
+import type { BrokerContext } from "../context.ts";
+import type { Partition } from "../partition.ts";
+import type { Attempt, PartitionData } from "../produced_batches.ts";
+import { mayWritePrograms, signedBatch } from "../program_records.ts";
+import { inTopicCodec, type ReadyBatch } from "../recompression.ts";
+import { type SchemaRules, schemaRulesOf } from "../schema_rules.ts";
+import { admissionRefusal } from "../transactions/errors.ts";
+
+export const ACKS_ALL = -1;
+/** The first version in which zstd may be used (KIP-110). */
+const FIRST_ZSTD_VERSION = 7;
+const ZSTD = 4;
+const FROM_PRODUCER = { fromProducer: true };
+
+/** A batch on its way into a partition that is led here. */
+export interface Offer {
+  readonly broker: BrokerContext;
+  readonly attempt: Attempt;
+  readonly partition: Partition;
+  /** The part of the request with the batch. */
+  readonly data: PartitionData;
+  /** The bytes to append. A step may replace them. */
+  records: Uint8Array;
+  /** The result of the check of its records, if there was one. */
+  checked: SoundRecords | undefined;
+  /** The permission of its transaction's coordinator, where the log needs one. */
+  guard: VerificationGuard | null;
+}
+
+/** The result of a preparation that took long. */
+export type Prepared = ReadyBatch | AppendRefused;
+
+/** A refusal by the broker, with its error code. */
+export interface Refusal {
+  readonly errorCode: number;
+  readonly message: string | null;
+}
+
+/** Null lets the batch go on. A promise ends the steps: the batch is prepared while other requests are served. */
+export type Verdict = Refusal | AppendRefused | Promise<Prepared> | null;
+type Step = (offer: Offer) => Verdict;
+
+/** The steps of one topic, in their order. */
+export interface Admission {
+  readonly steps: readonly Step[];
+  /** The steps that a prepared batch passes again, because the partition may have changed meanwhile. */
+  readonly rechecks: readonly Step[];
+}
+
+export function admissionOf(topic: string, config: TopicConfig): Admission {
+  const rules = schemaRulesOf(config);
+  const rechecks = [
+    checkTransaction,
+    ...config["remote.storage.enable"] ? [checkRemoteStorage] : [],
+    checkInSync,
+    checkDiskSpace,
+  ];
+  const steps = [
+    ...topic === PROGRAMS_TOPIC ? [signProgram] : [],
+    ...isInternalTopic(topic) ? [refuseInternal] : [],
+    checkForm,
+    ...rechecks,
+    ...rules === null ? [] : [(offer: Offer) => checkSchemas(offer, rules)],
+    ...config["compression.type"] === "producer" ? [] : [(offer: Offer) => recompress(offer, config)],
+  ];
+  return { steps, rechecks };
+}
+
+/** Decompresses and checks a batch in slices. */
+export function prepare({ broker, attempt, partition, records }: Offer): Promise<Prepared> {
+  const topic = broker.replicas.configOf(partition.topic);
+  return attempt.longBatches.prepare(records, { topic, log: partition.log.config });
+}
+
+function refuse(errorCode: number, message: string | null = null): Refusal {
+  return { errorCode, message: message && `produce: ${message}` };
+}
+
+function signProgram(offer: Offer): Verdict {
+  const { context } = offer.attempt;
+  if (!mayWritePrograms(offer.broker.access, context)) return refuse(ErrorCode.CLUSTER_AUTHORIZATION_FAILED);
+  const signed = signedBatch(offer.data.records, context.connection.principal);
+  if (signed === null) {
+    const message =
+      `"${PROGRAMS_TOPIC}" accepts only one valid record batch, uncompressed and not transactional`;
+    return refuse(ErrorCode.INVALID_RECORD, message);
+  }
+  offer.records = signed;
+  return null;
+}
+
+function refuseInternal({ partition: { topic } }: Offer): Verdict {
+  return refuse(
+    ErrorCode.INVALID_TOPIC_EXCEPTION,
+    `"${topic}" is an internal topic that only the broker can write`,
+  );
+}
+
+/** The rules of a Produce request. The log checks the batch itself. */
+function checkForm({ records, attempt: { request, context } }: Offer): Verdict {
+  if (records.length === 0) return refuse(ErrorCode.INVALID_RECORD, "missing record batch");
+  const batch = new BatchCursor(records);
+  if (!batch.next()) {
+    // The log names other faults. A truncated batch is no corruption that a retry could fix.
+    return batch.fault === "truncated" ? refuse(ErrorCode.INVALID_RECORD, "incomplete record batch") : null;
+  }
+  if (batch.nextAt < records.length) {
+    return refuse(ErrorCode.INVALID_RECORD, "expected one record batch per partition, got more");
+  }
+  if (batch.isTransactional && request.transactionalId === null) {
+    const message = "missing transactional id for transactional records";
+    return refuse(ErrorCode.TRANSACTIONAL_ID_AUTHORIZATION_FAILED, message);
+  }
+  if (context.apiVersion < FIRST_ZSTD_VERSION && batch.compressionId === ZSTD) {
+    return refuse(ErrorCode.UNSUPPORTED_COMPRESSION_TYPE, "zstd requires Produce version 7 or later");
+  }
+  return null;
+}
+
+function checkTransaction(offer: Offer): Verdict {
+  const guard = offer.attempt.admissions?.get(offer.data) ?? null;
+  if (typeof guard === "number") return { errorCode: guard, message: admissionRefusal(guard) };
+  offer.guard = guard;
+  return null;
+}
+
+function checkRemoteStorage({ broker, partition: { tier, topic } }: Offer): Verdict {
+  if (tier === null) return null;
+  if (broker.config.get("remote.storage.read.only")) {
+    const message = `"${topic}" is read-only: this node serves it from the remote storage of another cluster`;
+    return refuse(ErrorCode.POLICY_VIOLATION, message);
+  }
+  if (!tier.isEndUnknown) return null;
+  const message = "the log is empty, and its end offset is not yet loaded from remote storage";
+  return refuse(ErrorCode.LEADER_NOT_AVAILABLE, message);
+}
+
+function checkInSync({ attempt, partition }: Offer): Verdict {
+  const isRefused = attempt.request.acks === ACKS_ALL && !partition.hasEnoughInSync;
+  return isRefused ? refuse(ErrorCode.NOT_ENOUGH_REPLICAS) : null;
+}
+
+function checkDiskSpace({ broker: { diskGuard, replicas }, partition, records }: Offer): Verdict {
+  if (diskGuard.admits(replicas.directoryOf(partition), records.length)) return null;
+  return refuse(ErrorCode.KAFKA_STORAGE_ERROR, "the disk is nearly full");
+}
+
+function checkSchemas(offer: Offer, rules: SchemaRules): Verdict {
+  // The log refuses a corrupt batch before anything is decompressed.
+  if (verifyBatch(offer.records, 0, FROM_PRODUCER) !== null) return null;
+  const place = { topic: offer.partition.topic, rules };
+  return prepare(offer).then(async (ready) => {
+    if ("error" in ready) return ready;
+    return await offer.broker.schemaChecks.check(ready.checked?.rewritten ?? ready.records, place) ?? ready;
+  });
+}
+
+function recompress(offer: Offer, config: TopicConfig): Verdict {
+  const ready = inTopicCodec(offer.records, config);
+  if ("error" in ready) return ready;
+  offer.records = ready.records;
+  return null;
+}
