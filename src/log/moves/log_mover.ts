@@ -73,6 +73,8 @@ export class LogMover {
       if (this.#stopped || this.#running.size >= this.#settings.atOnce()) return;
       const log = this.#logs.named(copy.name);
       if (log === undefined || this.#running.has(log) || copy.offline !== null) continue;
+      // Such a move would end at once, and begin again for ever.
+      if (log.closed || copy.closed) continue;
       this.#running.add(log);
       void this.#run(log, copy).finally(() => {
         this.#running.delete(log);

@@ -231,6 +231,25 @@ Deno.test("with a replica selector a follower hears at once how far it may serve
   assert.equal(await world.fetch({ 0: 1 }), "0:none/1");
 });
 
+Deno.test("an elected replica that still checks its end serves no consumer as a follower (seed 455045)", async () => {
+  const world = await World.with(0);
+  world.selector.name = "org.apache.kafka.common.replica.RackAwareReplicaSelector";
+  const replica = await replicaOn(1, stateOf({ leader: 2 }), { time: world.time });
+  world.replicas.push(replica);
+  Object.assign(world.broker.replicas, { leaderById: () => ErrorCode.NOT_LEADER_OR_FOLLOWER });
+  const errorAt = async (offset: number) => {
+    const consumer = { replicaState: { replicaId: -1 }, sessionEpoch: -1, maxWaitMs: 0 };
+    const request = { ...world.request({ 0: offset }), ...consumer };
+    const context = { apiVersion: 17, connection: world.connection } as never;
+    const { responses } = await answerOf(fetchHandler(world.broker), request, context) as FetchResponse;
+    return responses[0]!.partitions[0]!.errorCode;
+  };
+  assert.equal(await errorAt(0), ErrorCode.NONE);
+  replica.log.integrity.isEndProven = false;
+  replica.partition.update(stateOf({ leader: 1, partitionEpoch: 9 }));
+  assert.equal(await errorAt(5), ErrorCode.NOT_LEADER_OR_FOLLOWER);
+});
+
 Deno.test("the first answer of a session does not wait, so that the next request may overtake", async () => {
   const world = await World.with(1);
   assert.equal(await world.fetch({ 0: 0 }), "0:none/0");

@@ -3,6 +3,8 @@
 import assert from "node:assert/strict";
 import type { Uuid } from "../../../../src/core/ids.ts";
 import { Prng } from "../../../../src/core/prng.ts";
+import { writeOffsetCheckpoint } from "../../../../src/log/checkpoint_file.ts";
+import { RECOVERY_POINT_CHECKPOINT } from "../../../../src/log/file_names.ts";
 import { LogManager } from "../../../../src/log/log_manager.ts";
 import { LogMover, type LogMoverSettings } from "../../../../src/log/moves/log_mover.ts";
 import type { PartitionLog } from "../../../../src/log/partition_log.ts";
@@ -277,6 +279,29 @@ Deno.test("a process that is stopped right after a move goes on with the new log
   const again = await start(disk);
   assert.equal(again.logs.directoryOf(again.log()), "/a");
   again.logs.abandon();
+});
+
+Deno.test("the log that a move has left behind is not short by the checkpoints of its successor (seed 453001)", async () => {
+  const disk = new CrashDisk();
+  const first = await start(disk);
+  first.logs.getOrCreate("t", 0, { topicId, config: tinyConfig });
+  write(first.log(), 0);
+  await first.mover.move(first.log(), first.logs.directories[1]!);
+  await until(() => first.logs.directoryOf(first.log()) === "/b");
+  write(first.log(), 1);
+  await first.logs.close();
+  assert.ok(disk.exists("/a/t-0"), "the former log is still there");
+  // A copy that moves back has its entries in the old directory.
+  await writeOffsetCheckpoint(disk, `/a/${RECOVERY_POINT_CHECKPOINT}`, new Map([["t-0", 2]]));
+  const events: string[] = [];
+  const logs = await LogManager.open({
+    platform: manualPlatform(disk, new ManualTime()),
+    directories: ["/a", "/b"],
+    configOf: () => tinyConfig,
+    report: ({ kind }) => events.push(kind),
+  });
+  assert.deepEqual([logs.get("t", 0)!.logEndOffset, events.includes("damaged")], [2, false]);
+  logs.abandon();
 });
 
 Deno.test("a log that has moved still knows after a crash who wrote before its first segment (seed 6200322)", async () => {
