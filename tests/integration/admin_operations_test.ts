@@ -37,6 +37,6 @@ Deno.test("acl explain: a denial wins, and the ACLs of everybody count", async (
   ]);
   const invalid = await sluice("acl explain --resource tpic:a");
   assert.equal(invalid.code, 2);
-  assert.match(invalid.stderr, /"tpic:a" is not a resource/);
+  assert.match(invalid.stderr, /invalid resource "tpic:a"/);
   assert.equal((await sluice("acl explain")).code, 2);
 });
