@@ -15,7 +15,7 @@ import { within } from "../platform/within.ts";
 
 export interface TopicToCreate {
   readonly name: string;
-  /** -1 leaves the number to the controller's configs. */
+  /** -1 uses the controller's default. */
   readonly partitions: number;
   readonly replicationFactor: number;
   readonly configs?: Readonly<Record<string, string>>;
@@ -33,7 +33,7 @@ export function possibleReplicas(configured: number, { image }: MetadataCache, c
 /** Asks the controller to create topics, with the permissions of the client. */
 export type AskController = (request: CreateTopicsRequest) => Promise<Decoded<typeof createTopics.response>>;
 
-/** A topic that is being created; `settle` resolves all that wait for it. */
+/** A topic that is being created; `settle` resolves all its waiters. */
 interface Creation {
   readonly topic: TopicToCreate;
   readonly settle: (errorCode: number) => void;
@@ -54,11 +54,11 @@ const TOPICS_PER_PART = 64;
 const PARTITIONS_PER_PART = 1_000;
 /** The timeout for the controller. */
 const CREATE_TIMEOUT_MS = 5_000;
-/** How long it may take until the new topic has its leaders here. */
+/** The timeout until this broker's metadata shows the leaders of the new topic. */
 const VISIBLE_TIMEOUT_MS = 5_000;
 /**
- * How long an answer waits for new topics. Later answers on the same connection wait too, and a client that is told
- * that there is no leader yet asks again.
+ * How long a response waits for new topics. It is short because later responses on the same connection wait too, and a
+ * client retries when it gets LEADER_NOT_AVAILABLE.
  */
 const ANSWER_TIMEOUT_MS = 500;
 /** How long a deleted topic is remembered for clients that check whether it is gone, in milliseconds. */
@@ -71,7 +71,7 @@ interface AutoTopicsParts
 
 export class AutoTopics {
   readonly #parts: AutoTopicsParts;
-  /** Topics that are being created, by name, with the error codes that their creations end with. */
+  /** Creations in progress by topic name; each resolves with an error code. */
   readonly #underWay = new Map<string, Promise<number>>();
   /** When topics were deleted, by name, the oldest first. */
   readonly #deletedAtMs = new Map<string, number>();
@@ -96,9 +96,9 @@ export class AutoTopics {
 
   /**
    * Creates the topics that a client asked for, and resolves with error codes as {@link create} does. A client that
-   * asks for a topic right after its deletion may be checking that it is gone. It gets that answer once, as Kafka
-   * does for every topic it creates. `ask` sends the requests in the client's name, so that its permissions and
-   * quotas apply.
+   * asks for a topic right after its deletion may be checking that it is gone. So it is told once that the topic does
+   * not exist, as Kafka does for every topic that it creates. `ask` sends the requests in the client's name, so that
+   * its permissions and quotas apply.
    */
   async createForClient(names: readonly string[], ask: AskController): Promise<ReadonlyMap<string, number>> {
     const partitions = this.#parts.config.get("num.partitions");
@@ -118,8 +118,9 @@ export class AutoTopics {
   }
 
   /**
-   * Creates `topic` unless that is already in progress. Resolves with NONE when its leaders are known here, or with
-   * an error code for the client: soon, and at once while there is no active controller. The creation then continues.
+   * Creates `topic` unless that is already in progress. Resolves with NONE once its leaders are known here. Otherwise
+   * it resolves with an error code after a short timeout, or at once if there is no active controller; the creation
+   * continues in the background.
    */
   async create(topic: TopicToCreate): Promise<number> {
     this.#begin([topic], (request) => {
@@ -151,7 +152,7 @@ export class AutoTopics {
     if (begun.length > 0) void this.#createAll(begun, ask);
   }
 
-  /** Others create theirs between two parts. All refusals are one line in the log. */
+  /** Creates the topics in parts, so that other requests can run in between. Logs all failures in one line. */
   async #createAll(creations: readonly Creation[], ask: AskController): Promise<void> {
     const partitions = Math.max(1, creations[0]!.topic.partitions);
     const size = Math.max(1, Math.min(TOPICS_PER_PART, Math.floor(PARTITIONS_PER_PART / partitions)));
@@ -170,7 +171,7 @@ export class AutoTopics {
     this.#parts.logger.warn("could not create topics", { topics: refusals.length, first: topic, reason });
   }
 
-  /** Resolves with the topics that were refused; the others are settled when they have leaders. */
+  /** Resolves with the rejected topics; the others are settled once they have leaders. */
   async #createPart(creations: readonly Creation[], ask: AskController): Promise<Refused[]> {
     let response: Awaited<ReturnType<AskController>>;
     try {
@@ -211,7 +212,7 @@ export class AutoTopics {
   }
 }
 
-/** A topic as the request has it. */
+/** Converts a topic to its entry in a CreateTopics request. */
 function requestOf(topic: TopicToCreate): CreateTopicsRequest["topics"][number] {
   return {
     name: topic.name,

@@ -1,6 +1,6 @@
 /**
- * A broker: the partitions it holds, the APIs it answers, and its lease in the cluster. The composition root gives
- * it a platform, a config, a log manager and a way to the controller, and feeds it the committed metadata images.
+ * A broker: the partitions it holds, the APIs it serves, and its lease in the cluster. The composition root gives it a
+ * platform, a config, a log manager and a connection to the controller, and feeds it the committed metadata images.
  */
 
 import type { BrokerConfig } from "../config/broker_config.ts";
@@ -59,28 +59,28 @@ export interface BrokerOptions {
   readonly config: BrokerConfig;
   readonly logger: Logger;
   readonly logs: LogManager;
-  /** Reach the controllers, in a combined node through memory, and the other brokers. */
+  /** The networks to the controllers (in memory on a combined node) and to the other brokers. */
   readonly networks: { readonly controllers: Network; readonly brokers: Network };
   readonly controllerAddress: () => Address | null;
-  /** Calls `listener` whenever that address may be another one. */
+  /** Calls `listener` whenever the controller's address may have changed. */
   readonly onControllerChange: (listener: () => void) => void;
-  /** The login for other nodes; left out when they need none. */
+  /** The credentials for other nodes; omitted when they require no authentication. */
   readonly logins?: NodeLogins;
-  /** Whether this node is in touch with the quorum; always true unless given. */
+  /** Whether this node has contact with the quorum. Default: always true. */
   readonly isInTouch?: () => boolean;
   readonly softwareVersion: string;
   readonly features: readonly SupportedFeature[];
   readonly advertised: BrokerContext["advertised"];
   /** Validates changes of this broker's own configs, for checks that need this machine; null when they are valid. */
   readonly checkConfigs?: BrokerContext["checkConfigs"];
-  /** Makes what moves segments to remote storage; left out where there is none. */
+  /** Creates the component that moves segments to remote storage; omitted without remote storage. */
   readonly tiering?: ((services: TieringServices) => Tiering) | undefined;
   readonly storeTerms?: LifecycleOptions["storeTerms"];
   /** The schema registry, for topics that have the schemas of their records checked. */
   readonly schemas: () => Promise<RegisteredSchemas>;
 }
 
-/** The login for other nodes; null when they need none. */
+/** The credentials for other nodes; null when they require no authentication. */
 export interface NodeLogins {
   readonly controllers: ClientLogin | null;
   readonly brokers: ClientLogin | null;
@@ -100,8 +100,8 @@ export interface BrokerPresence {
 /** The timeout for connecting to another broker. */
 const CONNECT_TIMEOUT_MS = 3_000;
 /**
- * How many attempts to reach the controller fit into a broker's session. The system sends the first packet of an
- * attempt again after longer and longer pauses, and the network may be well again for most of a session in one of them.
+ * How many connection attempts to the controller fit into one broker session. The kernel retransmits a SYN with
+ * exponential back-off, so a single long attempt could miss a recovered network for most of the session.
  */
 const CONNECTS_PER_SESSION = 3;
 /** How long a started broker waits until its own metadata show it as unfenced; it may be fenced again before that. */
@@ -144,7 +144,7 @@ export class Broker {
       hasFailed: (directory) => this.#directories().offline.includes(directory),
       events: this.#parts,
     });
-    // A marker waits until it is replicated, and nothing else should wait with it.
+    // A marker request waits for replication, so it gets its own connections and blocks no other request.
     const markerPeers = this.#newPeers("markers", metadata);
     const verifierPeers = this.#newPeers("transactions", metadata);
     const repairPeers = this.#newPeers("repair", metadata);
@@ -309,7 +309,7 @@ export class Broker {
       network: networks.brokers,
       clock: platform.clock,
       timers: platform.timers,
-      // A replica on a nearly full disk gets no more records while others are in sync without it.
+      // A replica on a nearly full disk stops fetching as long as enough other replicas are in sync.
       hasRoom: (partition) =>
         partition.state.isr.includes(partition.localId) ||
         !diskGuard.isFull(replicas.directoryOf(partition)),
@@ -344,17 +344,17 @@ export class Broker {
     return this.#lifecycle?.epoch ?? -1;
   }
 
-  /** When the controller last took a heartbeat, in monotonic milliseconds; -Infinity when it never has. */
+  /** When the controller last accepted a heartbeat, in monotonic milliseconds; -Infinity before the first. */
   get heardMs(): number {
     return this.#heardMs;
   }
 
-  /** How fast clients may connect; for the server of this broker's listeners. */
+  /** The connection rate quota, for the server of this broker's listeners. */
   get connectionQuota(): ConnectionQuota {
     return this.#context.quotas.connections;
   }
 
-  /** The newest metadata that is in force here. */
+  /** The newest metadata applied on this broker. */
   get image(): MetadataImage {
     return this.#context.metadata.image;
   }
@@ -368,7 +368,7 @@ export class Broker {
     return this.#context.groups;
   }
 
-  /** The state for clients that wait or may come back, and its limits. */
+  /** The state kept for waiting or returning clients, with its limits. */
   get held() {
     const { fetchSessions, replicas, config } = this.#context;
     return {
@@ -403,7 +403,7 @@ export class Broker {
     };
   }
 
-  /** How large and how busy everything is that this broker leads. */
+  /** The size and traffic of each partition that this broker leads. */
   #loads() {
     const { replicas, rates } = this.#context;
     const led = [...replicas.partitions()].filter((partition) => partition.isLeader);
@@ -417,7 +417,7 @@ export class Broker {
     }));
   }
 
-  /** Lets a follower fetch, unless its damage forbids that. */
+  /** Starts fetching for a follower, unless its log is too damaged. */
   #follow(partition: Partition): void {
     const { fetchers } = this.#replication;
     this.#damaged.look(partition);
@@ -458,9 +458,9 @@ export class Broker {
       onHeard: () => this.#heardMs = platform.clock.monotonicMs(),
     });
     await this.#lifecycle.start();
-    // The controller knows this first; clients of this broker must see the same.
+    // The controller unfences the broker first; wait until the local metadata shows it too, because clients read that.
     await metadata.waitFor((image) => isAlive(image, nodeId), UNFENCED_TIMEOUT_MS);
-    // A log that the metadata have and that is not open yet must not count as stray.
+    // Wait for all metadata to be applied, so that a log that is not open yet does not count as stray.
     while (metadata.isBehind) await metadata.whenCaughtUp();
     this.#context.replicas.setStraysAside();
     await this.#untilReadable();
@@ -468,8 +468,8 @@ export class Broker {
   }
 
   /**
-   * Flushes what a killed process had written to logs that show only flushed records (`flush.messages=1`). Otherwise
-   * clients would find that such a log ends before the offset up to which they have read.
+   * Flushes the records that a killed process left unflushed in logs with `flush.messages=1`. Such logs expose only
+   * flushed records, so clients would otherwise see the log end before offsets that they have already read.
    */
   async #untilReadable(): Promise<void> {
     const flushed = [...this.#context.replicas.partitions()]
@@ -488,7 +488,7 @@ export class Broker {
     await this.#lifecycle?.stop();
   }
 
-  /** Ends waiting requests, so that clients get their answers before the server stops. The logs stay open. */
+  /** Completes waiting requests, so that clients get their responses before the server stops. The logs stay open. */
   stop(): void {
     this.#stopped = true;
     this.#parts.stop();

@@ -19,7 +19,7 @@ export function brokerAddress(broker: BrokerContext, id: NodeId, context: Reques
   const { listener, local } = context.connection;
   if (id === broker.nodeId) return broker.advertised.get(listener) ?? local;
   const known = broker.metadata.image.brokers.get(id);
-  // A client of a listener that only this process has reaches other brokers as this broker itself does.
+  // A client on a process-local listener reaches other brokers through the inter-broker listener.
   const isShared = known?.endpoints.some((one) => one.name === listener) === true;
   if (!isShared) return peerAddress(broker, id) ?? local;
   const address = broker.metadata.endpoint(id, listener) ?? local;
@@ -27,8 +27,8 @@ export function brokerAddress(broker: BrokerContext, id: NodeId, context: Reques
 }
 
 /**
- * Whether another broker of this machine is reachable at the address where clients reached this one: no advertised
- * name is configured, and the machine's own name may be unknown to clients.
+ * Whether another broker on this machine should be advertised with the host that the client used to reach this one.
+ * That applies when no advertised name is configured, because clients may not know the machine's own name.
  */
 function isBeside(broker: BrokerContext, other: BrokerImage, listener: string): boolean {
   if (broker.config.get("broker.cores") === "1" || broker.advertised.has(listener)) return false;

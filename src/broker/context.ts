@@ -48,7 +48,7 @@ export interface BrokerContext {
   readonly schemas: () => Promise<RegisteredSchemas>;
   readonly schemaChecks: SchemaChecks;
   readonly fetchSessions: FetchSessions;
-  /** Whether this broker surely still leads its partitions, because it has not missed heartbeats. */
+  /** True while the controller session is certainly valid, so this broker still leads its partitions. */
   readonly isInTouch: () => boolean;
   /**
    * The advertised address of each listener, where one is configured. On the others, clients get the address that they

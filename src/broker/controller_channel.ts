@@ -1,7 +1,7 @@
 /**
  * Sends a broker's requests to the active controller over one connection, which is in memory on a combined node.
- * Requests that reach no controller, or one that is no longer active, are repeated until their timeout, and at once
- * when another controller becomes known.
+ * Requests that reach no controller, or one that is no longer active, are retried until their timeout, and immediately
+ * when the controller changes.
  */
 
 import { messageOf } from "../core/errors.ts";
@@ -20,7 +20,7 @@ export interface ControllerChannelOptions extends ClientConnectionOptions {
   readonly logger: Logger;
   /** Where the active controller listens, as far as this node knows; null while there is none. */
   readonly controllerAddress: () => Address | null;
-  /** Calls `listener` whenever that address may be another one. Without it the address is looked up again and again. */
+  /** Calls `listener` whenever that address may have changed. Without it, the address is polled. */
   readonly onControllerChange?: (listener: () => void) => void;
 }
 
@@ -29,10 +29,10 @@ const MAX_BACKOFF_MS = 160;
 /** The timeout for connecting to a controller and its ApiVersions. */
 const CONNECT_TIMEOUT_MS = 3_000;
 
-/** A connection that is being made, or is there. */
+/** A connection that is being opened or is open. */
 interface Link {
   readonly address: Address;
-  /** Rejects when the link is given up before the connection is there. */
+  /** Rejects if the link is closed before the connection is established. */
   readonly connection: Promise<ClientConnection>;
   readonly giveUp: (reason: NetworkError) => void;
 }
@@ -40,7 +40,7 @@ interface Link {
 export class ControllerChannel {
   readonly #options: ControllerChannelOptions;
   #link: Link | undefined;
-  /** Connections that only receive the answers to earlier requests. */
+  /** Retired connections, which only receive the responses to earlier requests. */
   readonly #left = new Map<Link, ClientConnection>();
   #closed = false;
   readonly #pauses = new Set<() => void>();
@@ -51,12 +51,12 @@ export class ControllerChannel {
     options.onControllerChange?.(() => this.#onChange());
   }
 
-  /** Whether a controller leads, as far as this node knows. */
+  /** Whether this node knows an active controller. */
   get hasController(): boolean {
     return this.#options.controllerAddress() !== null;
   }
 
-  /** Calls `listener` whenever another controller may be active; returns what ends that. */
+  /** Calls `listener` whenever the active controller may have changed; returns a function that unsubscribes. */
   onChange(listener: () => void): () => void {
     this.#listeners.add(listener);
     return () => this.#listeners.delete(listener);
@@ -81,7 +81,7 @@ export class ControllerChannel {
   }
 
   /**
-   * Like {@link send}, for callers that decide what to send once a controller is there. `send` may be called several
+   * Like {@link send}, for callers that build the request once a controller is connected. `send` may be called several
    * times.
    */
   async ask<Response>(
@@ -89,7 +89,7 @@ export class ControllerChannel {
     send: (connection: ClientConnection, timeoutMs: number) => Promise<Response>,
     options: {
       readonly timeoutMs?: number;
-      /** How long there may be no active controller; by default, as long as the request's timeout. */
+      /** How long to wait while there is no active controller. Default: the request timeout. */
       readonly leaderTimeoutMs?: number;
     } = {},
   ): Promise<Response> {
@@ -153,7 +153,7 @@ export class ControllerChannel {
     return address !== null && (link === null || !isSameAddress(address, link.address));
   }
 
-  /** Sleeps, but no longer than until the controller changes. */
+  /** Sleeps for `durationMs`, or until the controller changes. */
   #pause(durationMs: number): Promise<void> {
     if (this.#closed) return Promise.resolve();
     return new Promise((resolve) => {
@@ -185,7 +185,7 @@ export class ControllerChannel {
       giveUp = reject;
       opening.then(resolve, reject);
     });
-    // The waiting caller gets the error; there may be none.
+    // A waiting caller gets the error. This avoids an unhandled rejection when nobody waits.
     connection.catch(() => {});
     return {
       address,
@@ -198,8 +198,8 @@ export class ControllerChannel {
   }
 
   /**
-   * The next request opens a new connection. Others in progress are not repeated, because the controller may be
-   * executing them.
+   * Retires a connection, so that the next request opens a new one. Requests in progress are not retried, because the
+   * controller may be executing them.
    */
   #leave(link: Link, connection: ClientConnection, reason: unknown): void {
     if (this.#link === link) this.#link = undefined;

@@ -9,13 +9,13 @@ import type { RequestContext } from "../server/registry.ts";
 import type { BrokerContext } from "./context.ts";
 import { brokerAddress } from "./broker_address.ts";
 
-/** A leader, and since which epoch. */
+/** A leader and its epoch. */
 export interface CurrentLeader {
   readonly leaderId: number;
   readonly leaderEpoch: number;
 }
 
-/** Where a leader is. */
+/** The address of a leader. */
 interface NodeEndpoint {
   readonly nodeId: number;
   readonly host: string;
@@ -27,7 +27,7 @@ interface NodeEndpoint {
 export class CurrentLeaders {
   readonly #broker: BrokerContext;
   readonly #context: RequestContext;
-  /** Created when it is needed: most responses name no leader. */
+  /** Created lazily, because most responses contain no leader. */
   #told: Set<NodeId> | null = null;
 
   constructor(broker: BrokerContext, context: RequestContext) {

@@ -1,7 +1,7 @@
 /**
- * Reports to the controller in which log directory each replica is, where the metadata are wrong
- * (AssignReplicasToDirs, KIP-858): a broker with several directories chooses by itself, and after a disk was replaced
- * the directory has another id. Only a replica in a working directory may lead.
+ * Reports the log directory of each replica to the controller when the metadata has a different one
+ * (AssignReplicasToDirs, KIP-858). This happens because a broker with several directories chooses one itself, and
+ * because a replaced disk has a new directory id. Only a replica in a working directory may lead.
  */
 
 import { messageOf } from "../core/errors.ts";
@@ -24,7 +24,7 @@ export interface DirectoryAssignmentsParts extends Pick<BrokerContext, "channel"
 }
 
 const RETRY_MS = 500;
-/** As many as Kafka puts in one request. */
+/** The same batch size as in Kafka. */
 const MAX_PER_REQUEST = 2_000;
 
 interface Assignment {
@@ -48,12 +48,12 @@ export class DirectoryAssignments {
     this.#stopped = true;
   }
 
-  /** Takes the metadata that is in force on this broker now. */
+  /** Handles newly applied metadata. */
   onMetadata(change: MetadataChange): void {
     for (const { after, partitions } of change.topics.values()) {
       if (after !== null) this.#addWrong(after, partitions);
     }
-    // An upgrade may let the metadata have the directories of replicas that are here already.
+    // After an upgrade, the metadata may support directories for replicas that already exist.
     if (change.features) {
       for (const topic of this.#parts.image().topics.byId.values()) {
         this.#addWrong(topic, topic.partitions.keys());
@@ -62,12 +62,12 @@ export class DirectoryAssignments {
     this.#sendPending();
   }
 
-  /** Adds those of a topic's partitions whose directory the metadata do not have. */
+  /** Queues the partitions of a topic whose directory differs from the metadata. */
   #addWrong(topic: TopicImage, indexes: Iterable<number>): void {
     for (const index of indexes) if (this.#assignmentOf(topic, index) !== null) this.#add(topic.id, index);
   }
 
-  /** A partition is in another directory than the metadata say, or may be. */
+  /** Queues a partition whose directory may differ from the metadata. */
   tell({ topicId, index }: Partition): void {
     this.#add(topicId, index);
     this.#sendPending();
@@ -94,7 +94,7 @@ export class DirectoryAssignments {
 
   async #sendAll(): Promise<void> {
     this.#isSending = true;
-    // Everything that one image brings goes in one request.
+    // Yield first, so that all changes of one image go into one request.
     await this.#parts.timers.yield();
     while (this.#pending.size > 0 && !this.#stopped) {
       const batch = this.#take();
@@ -117,7 +117,7 @@ export class DirectoryAssignments {
     return batch;
   }
 
-  /** Resolves with false when it should be sent again. */
+  /** Resolves with false if the batch must be retried. */
   async #send(batch: readonly Assignment[]): Promise<boolean> {
     const { channel, logger, broker } = this.#parts;
     const { id: brokerId, epoch: brokerEpoch } = broker();

@@ -23,12 +23,12 @@ export interface DiskGuardParts {
 interface Guarded {
   readonly directory: string;
   isFull: boolean;
-  /** How much may be appended before the next look. */
+  /** How many bytes may be appended before the next check. */
   trustedBytes: number;
 }
 
 const LOOK_INTERVAL_MS = 250;
-/** A small disk cannot spare more than this part of it. */
+/** The largest fraction of a disk that is reserved, which matters for small disks. */
 const LARGEST_PART = 1 / 20;
 /** Producers may continue once the free space exceeds the reserve by this factor. */
 const RESUME_FACTOR = 1.25;

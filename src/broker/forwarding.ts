@@ -16,7 +16,7 @@ import { describeClient } from "../server/forwarded_client.ts";
 import type { RequestContext } from "../server/registry.ts";
 import type { BrokerContext } from "./context.ts";
 
-/** Longer than an election takes, but a client should learn within seconds that the quorum is gone. */
+/** Longer than an election, but short enough that a client learns within seconds that the quorum is down. */
 const LEADERLESS_MS = 5_000;
 
 /** A request and its sender. */
@@ -31,7 +31,7 @@ export function forwardToController<A extends Api>(
   api: A,
   { request, context }: Forwarded<A>,
 ): Promise<Decoded<A["response"]>> {
-  // A decoded message is always encodable; the compiler cannot know it of any A.
+  // A decoded message is always encodable, but the compiler cannot prove that for a generic A.
   const body = request as Encodable<A["request"]>;
   const version = context.apiVersion;
   if (context.connection.principal === NODE) {
@@ -68,7 +68,7 @@ async function sendEnvelope<A extends Api>(
     requestData: writer.written,
     ...describeClient(context.connection),
   }, { timeoutMs });
-  // Another controller is tried then.
+  // The channel then retries with another controller.
   if (errorCode === ErrorCode.NOT_CONTROLLER) return { errorCode } as unknown as Decoded<A["response"]>;
   if (responseData === null) {
     const reason = `The controller rejects forwarded requests from this broker: ${

@@ -41,27 +41,29 @@ export interface LifecycleOptions
   };
   /** The size and traffic of the partitions led here; only called when the controller asks. */
   readonly loads?: () => NonNullable<BrokerHeartbeatRequest["loads"]>;
-  /** The field of heartbeats with this name; null unless set. */
+  /** The `storeTerms` field of heartbeats. Default: null. */
   readonly storeTerms?: (() => BrokerHeartbeatRequest["storeTerms"]) | undefined;
   /** The broker has an epoch now. */
   readonly onRegistered: () => void;
-  /** The controller has taken a heartbeat. */
+  /** Called when the controller has accepted a heartbeat. */
   readonly onHeard?: () => void;
 }
 
 /** How long a graceful stop waits for the controller to move leaders away. */
 const SHUTDOWN_TIMEOUT_MS = 5_000;
-/** How long it tries to reach any controller: when a whole cluster stops there is none at the end. */
+/**
+ * How long a stopping broker tries to reach a controller. It is short, because none is left when a whole cluster stops.
+ */
 const FAREWELL_TIMEOUT_MS = 2_000;
 const RETRY_MS = 100;
-/** How long to wait for the metadata that remove this broker. */
+/** How long to wait for the metadata record that removes this broker. */
 const REMOVAL_NEWS_MS = 500;
 /** How often a node that was removed from the cluster tries to register again. */
 const REREGISTER_INTERVAL_MS = 1_000;
 /** The heartbeat interval while a broker waits to be unfenced, or to stop. */
 const FAST_HEARTBEAT_MS = 20;
 
-/** A live broker with the same id is a duplicate after this many session timeouts. */
+/** Another live broker with the same id counts as a duplicate after this many session timeouts. */
 const DUPLICATE_ID_TIMEOUTS = 1.2;
 
 function idIsTaken(id: number): UsageError {
@@ -84,19 +86,19 @@ export class BrokerLifecycle {
   #wake: (() => void) | undefined;
   /** The cordoned directories in the last heartbeat. */
   #toldCordoned = "";
-  /** The same for those that are nearly full. */
+  /** The nearly full directories in the last heartbeat. */
   #toldFull = "";
-  /** When the last heartbeat was sent that left this broker unfenced, on the monotonic clock. */
+  /** The send time of the last heartbeat that was answered as unfenced, on the monotonic clock. */
   #unfencedMs = -Infinity;
-  /** An operator has taken this node out of the cluster while it ran. */
+  /** Whether an operator removed this node from the cluster while it was running. */
   #isKeptOut = false;
   /** Whether the controller asks for the loads of partitions. */
   #mustTellLoads = false;
   /** The last logged problem. */
   #trouble: string | null = null;
-  /** Where clients reach this broker by now. */
+  /** The current endpoints of this broker. */
   #endpoints: readonly EndpointImage[];
-  /** The controller does not know of these yet. */
+  /** Whether the endpoints have changed since the last registration. */
   #hasMoved = false;
 
   constructor(options: LifecycleOptions) {
@@ -111,8 +113,8 @@ export class BrokerLifecycle {
   }
 
   /**
-   * Whether the session cannot have expired since the controller last confirmed it. Otherwise this broker's
-   * partitions may already have other leaders.
+   * True while the controller session is certainly valid. Otherwise this broker's partitions may already have other
+   * leaders.
    */
   get isInTouch(): boolean {
     return this.#options.clock.monotonicMs() - this.#unfencedMs < this.#options.sessionTimeoutMs;
@@ -143,7 +145,7 @@ export class BrokerLifecycle {
     this.#wake?.();
   }
 
-  /** Asks the controller to move the leaders away. The heartbeats end when it has, or does not answer in time. */
+  /** Requests a controlled shutdown. Heartbeats stop once the controller has moved the leaders, or on timeout. */
   async stop(): Promise<void> {
     if (this.#epoch < 0 || this.#stopping) return;
     this.#stopping = true;
@@ -158,8 +160,8 @@ export class BrokerLifecycle {
 
   async #register(): Promise<void> {
     const { channel, timers, nodeId, clusterId, logDirs, previousEpoch, joins = false } = this.#options;
-    // Only the time between answers counts: a controller that hangs also extends the session of this broker's last
-    // process.
+    // Count only the time between responses: while the controller hangs, the session of this broker's previous process
+    // does not expire either.
     let rivalMs = 0;
     while (!this.#stopped) {
       let isTaken = false;
@@ -174,7 +176,7 @@ export class BrokerLifecycle {
             clusterId,
             logDirs,
             previousBrokerEpoch,
-            // A removal after that is meant for this process.
+            // Only the first registration joins; a later removal applies to this process.
             joins: this.#epoch < 0 && joins,
           }),
         );
@@ -213,7 +215,7 @@ export class BrokerLifecycle {
     }
   }
 
-  /** Whether the metadata can have this broker's log directories only since an upgrade, and do not have them yet. */
+  /** Whether an upgrade has enabled log directories in the metadata, and this broker has not registered its own yet. */
   get #lacksDirectories(): boolean {
     const { metadata: { image }, nodeId } = this.#options;
     const known = image.brokers.get(nodeId);
@@ -227,7 +229,7 @@ export class BrokerLifecycle {
     if (directories().full.join() !== this.#toldFull || this.#hasMoved && !this.#stopping) return;
     const woken = new Promise<void>((resolve) => this.#wake = resolve);
     const timer = this.#options.timers.after(waitMs, () => this.#wake?.());
-    // Changes that came during the last heartbeat are news, too.
+    // Changes that arrived during the last heartbeat must be reported, too.
     const told = this.#told;
     void metadata.waitFor((image) => this.#isNews(told, image), waitMs).then((hasNews) => {
       if (hasNews) this.#wake?.();
@@ -238,8 +240,8 @@ export class BrokerLifecycle {
   }
 
   /**
-   * Whether the controller waits until this broker has an image. A fenced broker needs one to be unfenced, and a
-   * broker that stops waits until all others know that it leads nothing any more (KIP-631).
+   * Whether the controller is waiting for this broker to report `image`. A fenced broker must catch up to be unfenced,
+   * and a stopping broker waits until all others know that it no longer leads any partition (KIP-631).
    */
   #isNews(before: MetadataImage, image: MetadataImage): boolean {
     if (before.offset < this.#epoch && image.offset >= this.#epoch) return true;
@@ -254,7 +256,7 @@ export class BrokerLifecycle {
     return false;
   }
 
-  /** Sends one heartbeat; resolves with when to send the next one. */
+  /** Sends one heartbeat; resolves with the delay until the next one. */
   async #heartbeat(): Promise<number> {
     const { channel, nodeId, metadata, heartbeatIntervalMs } = this.#options;
     const isFarewell = this.#stopping;

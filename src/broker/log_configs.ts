@@ -65,7 +65,7 @@ function retentionOf(
   };
 }
 
-/** `value`, or `other` when `value` is this special number. */
+/** Returns `other` if `value` equals the sentinel `sign`, otherwise `value`. */
 function insteadOf(sign: number, value: number, other: number): number {
   return value === sign ? other : value;
 }
@@ -76,7 +76,7 @@ export function isCordoned(config: BrokerConfig, directory: string): boolean {
   return cordoned.includes("*") || cordoned.includes(directory);
 }
 
-/** A percentage of which -1 means that there is none. */
+/** Converts a percentage in which -1 means no limit. */
 export function percentOrNull(percent: number): number | null {
   return percent < 0 ? null : percent;
 }

@@ -22,11 +22,11 @@ export interface LogMovesParts extends Pick<BrokerContext, "config" | "logger" |
 export interface FutureReplica {
   readonly log: PartitionLog;
   readonly directory: string;
-  /** How many records it lacks. */
+  /** How many records the copy is behind. */
   readonly offsetLag: number;
 }
 
-/** As long as any other: what matters is whether the name of the topic leaves room for it. */
+/** A placeholder with the length of a real id, to check that the directory name fits with the topic name. */
 const ANY_ID = "0".repeat(32);
 
 export class LogMoves {

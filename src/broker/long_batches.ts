@@ -1,7 +1,7 @@
 /**
- * Prepares batches that take long to decompress. Their records are decompressed, compressed with the topic's codec
- * and checked before the append, while other requests are served. Batches are prepared one after the other, so that
- * many need no more memory than one.
+ * Prepares batches that take long to decompress. Their records are decompressed, compressed with the topic's codec and
+ * checked before the append, while other requests are served. Batches are prepared one at a time, which bounds the
+ * memory.
  */
 
 import type { TopicConfig } from "../config/table.ts";
@@ -24,7 +24,7 @@ import {
 
 export class LongBatches {
   readonly #work: { readonly loop: Platform; readonly what: string };
-  /** Ends when the batch before is done. Never rejects. */
+  /** Settles when the previous batch is done. Never rejects. */
   #last: Promise<unknown> = Promise.resolve();
 
   /** `what` is the name of the work in metrics. */

@@ -17,7 +17,7 @@ export class MetadataCache {
   #image: MetadataImage;
   /** Each waiter checks the image, unless it is cancelled. */
   readonly #waiters = new Set<(givesUp: boolean) => void>();
-  /** Resolved when the newest committed image is in force here; null while it is. */
+  /** Resolves when the newest committed image is applied; null if it already is. */
   #pending: Promise<void> | null = null;
 
   constructor(clusterId: string, timers: Timers) {
@@ -29,7 +29,7 @@ export class MetadataCache {
     return this.#image;
   }
 
-  /** Takes the next image; to be called once everything in it is in force on this broker. */
+  /** Publishes the next image. Call it once the image is fully applied on this broker. */
   publish(image: MetadataImage): void {
     this.#image = image;
     const waiting = [...this.#waiters];
@@ -41,7 +41,7 @@ export class MetadataCache {
     for (const check of [...this.#waiters]) check(true);
   }
 
-  /** Notes that a newer image is committed and comes into force when `pending` resolves. */
+  /** Records that a newer image is committed, and will be applied when `pending` resolves. */
   expect(pending: Promise<void>): void {
     this.#pending = pending;
     void pending.then(() => {
@@ -49,12 +49,12 @@ export class MetadataCache {
     });
   }
 
-  /** Whether something is committed that is not in force here yet. */
+  /** Whether committed metadata is not yet applied on this broker. */
   get isBehind(): boolean {
     return this.#pending !== null;
   }
 
-  /** Resolves when everything that was committed before the call is in force here, whatever is committed after it. */
+  /** Resolves when all metadata committed before the call is applied. It does not wait for later commits. */
   async whenCaughtUp(): Promise<void> {
     await this.#pending;
   }

@@ -21,7 +21,7 @@ export interface PublisherOptions {
 
 export class MetadataPublisher {
   readonly #options: PublisherOptions;
-  /** Settled when the last image is in force that could not be at once; null when there is none. */
+  /** Settles when the last queued image is applied; null when no image is queued. */
   #applying: Promise<void> | null = null;
   /** The newest image while this broker catches up with its registration; null once it has. */
   #behind: MetadataImage | null;
@@ -50,7 +50,7 @@ export class MetadataPublisher {
     this.#apply(image, compareImages(metadata.image, image));
   }
 
-  /** Images come into force one after the other: at once, unless that takes longer than a turn should. */
+  /** Applies images in order: synchronously if that fits into one event loop turn, otherwise in steps. */
   #apply(image: MetadataImage, change: MetadataChange): void {
     const { context: { metadata, platform, replicas }, onInForce } = this.#options;
     const begin = () => runSteps(this.#begin(image, change), { loop: platform, what: "metadata" });

@@ -7,7 +7,7 @@ interface Waiter {
   settle(reached: boolean): void;
 }
 
-/** The waiters of one partition, in the order of their offsets because appends and deletions are. */
+/** The waiters of one partition, in offset order, because appends and deletions happen in that order. */
 export class OffsetWaiters {
   readonly #waiters = new Deque<Waiter>();
 
@@ -20,14 +20,14 @@ export class OffsetWaiters {
     return new Promise((settle) => this.#waiters.pushLast({ offset, settle }));
   }
 
-  /** Everything below `offset` is replicated as it must be. */
+  /** Called when all records below `offset` are sufficiently replicated. */
   onReached(offset: number): void {
     while (this.#waiters.size > 0 && this.#waiters.first()!.offset <= offset) {
       this.#waiters.takeFirst()!.settle(true);
     }
   }
 
-  /** The partition is led elsewhere, or gone. */
+  /** Called when this broker no longer leads the partition. */
   onLost(): void {
     while (this.#waiters.size > 0) this.#waiters.takeFirst()!.settle(false);
   }

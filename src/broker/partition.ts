@@ -1,9 +1,9 @@
 /**
  * One partition with a replica on this broker: its log, leader, replicas in sync and high watermark, up to which
- * consumers may read and acks=all is confirmed. A leader with followers has a {@link LeaderState}; a single replica
- * does without. A follower gets its records from the fetcher of its leader, which also truncates the log where it
- * differs. While a log is being truncated, or may lack records that other replicas have at its end, this broker does
- * not lead the partition yet, whatever the metadata say.
+ * consumers may read and acks=all is confirmed. A leader with followers has a {@link LeaderState}; a single replica has
+ * none. A follower gets its records from the fetcher of its leader, which also truncates the log where it differs.
+ * While a log is being truncated, or its end may be missing records that other replicas have, this broker does not act
+ * as leader, even if the metadata says so.
  */
 
 import { assert } from "../core/assert.ts";
@@ -28,7 +28,10 @@ import type { FollowerFetch } from "./replication/follower_progress.ts";
 import { type IsrMember, type LeaderPoint, LeaderState } from "./replication/leader_state.ts";
 
 const SINGLE_REPLICA = 1;
-/** A follower that starts fetches before it serves requests; Kafka and older releases never answer for a repair. */
+/**
+ * The timeout for a follower's response in the end check. A starting follower fetches before it serves requests, and
+ * Kafka and older releases never respond to repair requests.
+ */
 const AHEAD_TIMEOUT_MS = 10_000;
 const NOBODY: readonly NodeId[] = [];
 
@@ -38,9 +41,9 @@ export class Partition {
   readonly index: number;
   #log: PartitionLog;
   readonly traffic = new Traffic();
-  /** Its part in remote storage; null where there is none, and on followers. */
+  /** The partition's remote storage; null without remote storage, and on followers. */
   tier: PartitionTier | null = null;
-  /** The fetches that wait for something to happen here. */
+  /** The fetch requests that wait for this partition. */
   readonly fetches = new WaitingFetches();
   #settings: PartitionSettings;
   readonly #context: PartitionContext;
@@ -53,13 +56,15 @@ export class Partition {
   #alone = false;
   /** The followers of this leader; null on a follower and on the only replica. */
   #leading: LeaderState | null = null;
-  /** Resolves when the current cut has ended; null while there is none. */
+  /** Resolves when the current truncation is done; null while there is none. */
   #cutting: Promise<void> | null = null;
   #isPaused = false;
   #isEndCheckDue = false;
-  /** The replicas whose ends were compared with that of this log, or could not be, since this broker was elected. */
+  /**
+   * The replicas that the end check has covered since this broker was elected, including those that did not respond.
+   */
   #comparedWith: readonly NodeId[] = NOBODY;
-  /** The last follower that had more than this leader, and until when the check waits for its answer. */
+  /** The last follower that was ahead of this leader, and the deadline for its response. */
   #ahead: { readonly id: NodeId; readonly untilMs: number } | null = null;
   #closed = false;
 
@@ -89,7 +94,7 @@ export class Partition {
   /** Switches to the complete copy of its log in another log directory, or to the log that was opened again. */
   useLog(copy: PartitionLog): void {
     this.#log = copy;
-    // Requests that waited for the old disk wait for that of the copy now.
+    // Requests that waited for a flush of the old log now wait for a flush of the copy.
     if (this.acksNeedFlush && this.#isLeader) void this.flushed(copy.logEndOffset);
   }
 
@@ -98,7 +103,7 @@ export class Partition {
     return this.#state;
   }
 
-  /** This broker. */
+  /** The id of this broker. */
   get localId(): NodeId {
     return this.#context.nodeId;
   }
@@ -112,14 +117,14 @@ export class Partition {
     return this.#state.leaderEpoch;
   }
 
-  /** The first offset that consumers can read, be it in remote storage only. */
+  /** The first offset that consumers can read, including remote storage. */
   get startOffset(): number {
     return this.tier?.startOffset ?? this.log.logStartOffset;
   }
 
   /**
-   * The same for responses to consumers; -1 (unknown) until the segments in remote storage are loaded, and on followers,
-   * which know only the disk.
+   * The start offset for responses to consumers. It is -1 (unknown) until the remote segments are loaded, and on
+   * followers, which know only their local log.
    */
   get toldStartOffset(): number {
     const isKnown = this.tier?.isLoaded ?? (this.#isLeader || this.log.config.tier === null);
@@ -136,7 +141,7 @@ export class Partition {
     return this.log.lastStableOffset;
   }
 
-  /** Where the log ended when this leader's epoch began. Below it the high watermark may be behind (KIP-207). */
+  /** The log end offset at the start of this leader's epoch. A high watermark below it may be stale (KIP-207). */
   get epochStartOffset(): number {
     return this.#leading?.epochStartOffset ?? 0;
   }
@@ -146,12 +151,12 @@ export class Partition {
     return this.#leading;
   }
 
-  /** Whether the log is being cut, so that nothing may be appended. */
+  /** Whether the log is being truncated, which blocks appends. */
   get isCutting(): boolean {
     return this.#cutting !== null;
   }
 
-  /** Whether a repair has the log for itself: see {@link pause}. */
+  /** Whether a repair has exclusive access to the log: see {@link pause}. */
   get isPaused(): boolean {
     return this.#isPaused;
   }
@@ -174,7 +179,7 @@ export class Partition {
   }
   set settings(settings: PartitionSettings) {
     this.#settings = settings;
-    // Fewer replicas in sync may be enough from now on.
+    // A lower min.insync.replicas may let the high watermark advance.
     if (this.#isLeader) this.#advance();
   }
 
@@ -186,7 +191,7 @@ export class Partition {
     this.#state = state;
     const wasLeader = this.#isLeader;
     const { localId, log } = this;
-    // A leader has let this replica join, so it has every committed record.
+    // A leader has added this replica to the ISR, so it has every committed record.
     if (state.isr.length > 1 && state.isr.includes(localId) && !before.isr.includes(localId)) {
       log.integrity.isEndProven = true;
       log.integrity.expectedEnd = Math.min(log.integrity.expectedEnd, log.logEndOffset);
@@ -196,7 +201,7 @@ export class Partition {
     if (state.leader !== before.leader || state.leaderEpoch !== before.leaderEpoch) this.fetches.finish();
   }
 
-  /** Ends everything that waits: the partition is deleted, or the broker stops. */
+  /** Completes all waiting requests, because the partition is deleted or the broker is stopping. */
   close(): void {
     this.#closed = true;
     this.#isLeader = false;
@@ -206,13 +211,16 @@ export class Partition {
     this.fetches.finish();
   }
 
-  /** NONE when a client's idea of the leader epoch is right, else the code that makes it refresh (KIP-320). */
+  /**
+   * NONE if the client's leader epoch is current; otherwise the error code that makes it refresh its metadata
+   * (KIP-320).
+   */
   checkLeaderEpoch(clientEpoch: number): number {
     if (!this.isLeader) return ErrorCode.NOT_LEADER_OR_FOLLOWER;
     return this.checkEpoch(clientEpoch);
   }
 
-  /** The same for a replica that need not be the leader (KIP-392). */
+  /** Like {@link checkLeaderEpoch}, for a replica that need not be the leader (KIP-392). */
   checkEpoch(clientEpoch: number): number {
     if (clientEpoch < 0 || clientEpoch === this.leaderEpoch) return ErrorCode.NONE;
     return clientEpoch < this.leaderEpoch ? ErrorCode.FENCED_LEADER_EPOCH : ErrorCode.UNKNOWN_LEADER_EPOCH;
@@ -223,9 +231,9 @@ export class Partition {
     return this.#state.isr.length >= this.#effectiveMinIsr();
   }
 
-  /** Appends batches, which the log checks and gives offsets in place. Only to be called on the leader. */
+  /** Appends batches; the log validates them and assigns their offsets in place. Call it only on the leader. */
   append(records: Uint8Array, options: Omit<AppendOptions, "leaderEpoch" | "marker"> = {}): AppendResult {
-    // A spread takes ten times as long.
+    // Object spread would be ten times slower here.
     const { origin, guard, checked } = options;
     return this.#append(records, { leaderEpoch: this.leaderEpoch, origin, guard, checked });
   }
@@ -258,7 +266,9 @@ export class Partition {
     return this.log.mustFlushForAck;
   }
 
-  /** Resolves with true when everything below `endOffset` is on this broker's disk, with false when it cannot be. */
+  /**
+   * Resolves with true when all records below `endOffset` are flushed on this broker, or with false if the flush fails.
+   */
   async flushed(endOffset: number): Promise<boolean> {
     const { log } = this;
     const durable = await log.flushedTo(endOffset);
@@ -273,7 +283,7 @@ export class Partition {
     if (this.highWatermark >= endOffset) return true;
     if (!this.#isLeader) return Promise.resolve(false);
     const reached = this.#waiters.wait(endOffset);
-    // The wait itself goes through the high watermark, which the flush moves.
+    // The request waits for the high watermark, which the flush advances.
     if (this.acksNeedFlush) {
       void this.flushed(endOffset).then((durable) => {
         if (!durable) this.#waiters.onLost();
@@ -316,7 +326,7 @@ export class Partition {
     const point = this.#point;
     if (leading.mayShrink(point) || leading.mayExpandToAny(point)) this.#context.onIsrWish(this);
     if (this.#deletions.size > 0) this.#deletions.onReached(this.lowWatermark);
-    // A replica that was waited for although it is not in sync may have taken too long.
+    // The wait for an out-of-sync replica may have timed out.
     this.#advance();
   }
 
@@ -338,7 +348,7 @@ export class Partition {
       (this.#leading === null || this.#leading.proposed === members);
   }
 
-  /** The controller has definitely refused the proposal. */
+  /** Called when the controller has definitely rejected the proposal. */
   withdrawIsr(): void {
     this.#leading?.withdraw();
     if (this.#isLeader) this.#advance();
@@ -363,7 +373,7 @@ export class Partition {
     this.#context.onExpired(this);
   }
 
-  /** On a follower: the leader's records are in the log. */
+  /** On a follower: called after the leader's records were appended. */
   onReplicated(bytes: number): void {
     this.#context.counters.onReplicated(this.traffic, bytes);
   }
@@ -390,7 +400,7 @@ export class Partition {
     else this.fetches.committedReaders.onMoved();
   }
 
-  /** On a follower: cuts the log with `task`. A role that the metadata give meanwhile is taken when that is done. */
+  /** On a follower: truncates the log with `task`. A role change that arrives meanwhile is applied afterwards. */
   async cut(task: () => Promise<void>): Promise<void> {
     assert(
       !this.isCutting && !this.#isLeader,
@@ -432,8 +442,8 @@ export class Partition {
   }
 
   /**
-   * A follower has records that this leader lacks. Returns true when it must not truncate its log yet, because this log
-   * may have lost them: the leader checks its end again.
+   * Handles a follower that has records that this leader lacks. Returns true if the follower must not truncate yet,
+   * because this log may have lost those records; the leader then repeats its end check.
    */
   onFollowerAhead(id: NodeId): boolean {
     if (this.log.integrity.isEndProven || this.#comparedWith.includes(id)) return false;
@@ -456,7 +466,7 @@ export class Partition {
     this.#alone = state.replicas.length === SINGLE_REPLICA;
     if (this.#isElected && before?.leader !== state.leader) {
       this.#isEndCheckDue = !this.#alone && !this.log.integrity.isEndProven;
-      // Who allows an unclean election gives up the records of the replicas that are down.
+      // An unclean election abandons the records of the replicas that are down.
       const isGivenUp = state.leaderRecoveryState !== 0 &&
         before?.lastKnownElr.includes(state.leader) === false;
       this.#comparedWith = isGivenUp ? state.replicas : NOBODY;
@@ -481,7 +491,7 @@ export class Partition {
       this.#leading?.mayExpandToAny(this.#point) === true;
     if (wishes) this.#context.onIsrWish(this);
     this.#advance();
-    // A follower's records only count once they are flushed, and nothing else may flush them.
+    // A follower's records count only once they are flushed, and no other code may trigger that flush.
     if (this.acksNeedFlush && this.log.flushedOffset < at.endOffset) void this.flushed(at.endOffset);
   }
 

@@ -20,7 +20,7 @@ export interface PartitionSettings {
   readonly minInSyncReplicas: number;
   /** The steps that the batches of producers pass. */
   readonly admission: Admission;
-  /** Where its replication is throttled while it is not in sync (KIP-73). */
+  /** The sides on which its replication is throttled while it is out of sync (KIP-73). */
   readonly throttled: ThrottledSides;
 }
 
@@ -30,7 +30,7 @@ export interface PartitionContext extends LeaderContext {
   readonly counters: BrokerCounters;
   /** The leader wants another ISR; {@link Partition.proposeIsr} returns it. */
   readonly onIsrWish: (partition: Partition) => void;
-  /** The partition has taken up or suspended its role although the metadata have not changed. */
+  /** Called when the partition starts or suspends its role without a metadata change. */
   readonly onLateRole: (partition: Partition) => void;
   /** The log of the partition is damaged, or has gone offline. */
   readonly onDamaged: (partition: Partition) => void;

@@ -1,4 +1,4 @@
-/** Patterns of clients, in the syntax of RE2: matching takes time in proportion to the text, for any pattern. */
+/** Regular expressions from clients, in RE2 syntax: matching takes linear time for any pattern. */
 
 import { messageOf } from "../core/errors.ts";
 

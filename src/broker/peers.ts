@@ -45,8 +45,8 @@ export class Peers {
   }
 
   /**
-   * The addresses or processes of these brokers have changed. Requests to the old ones get no answer, and a machine
-   * that lost its power did not even close the connection.
+   * Drops the connections to brokers whose address or process has changed. Requests on them would get no response, and
+   * a machine that lost power does not close its connections.
    */
   onBrokers(ids: Iterable<NodeId>): void {
     const { address: addressOf, epoch: epochOf } = this.#parts;

@@ -19,11 +19,11 @@ type PartitionResponse = ProduceResponse["responses"][number]["partitionResponse
 /** A result that may still change. */
 export type PartitionResult = { -readonly [K in keyof PartitionResponse]: PartitionResponse[K] };
 
-/** A request on its way into the logs. */
+/** A produce request in progress. */
 export interface Attempt {
   readonly request: ProduceRequest;
   readonly context: RequestContext;
-  /** Waits that some of the results depend on. */
+  /** Promises that some of the results depend on. */
   readonly waits: Promise<void>[];
   /** The coordinator's results for the partitions of a transaction. */
   readonly admissions: Admissions | undefined;
@@ -116,15 +116,16 @@ function admit(offer: Offer, prepared: Prepared | undefined): Verdict {
 }
 
 function refusalOfLog({ broker, partition, data }: Offer, refused: AppendRefused): PartitionResult {
-  // A new leader may have the missing records. Producers take this error for data loss, librdkafka for a permanent one.
+  // A new leader may still have the missing records. Producers treat this error as data loss, and librdkafka treats it
+  // as fatal.
   const isDoubtful = refused.error === "out-of-order-sequence" && !broker.isInTouch();
   const errorCode = isDoubtful ? ErrorCode.NOT_LEADER_OR_FOLLOWER : appendErrorCode[refused.error];
   const refusal = { ...refuse(data.index, errorCode, refused.message), recordErrors: errorsOf(refused) };
-  // With it a producer sees whether its earlier records were deleted (KIP-360).
+  // The log start offset lets a producer see whether its earlier records were deleted (KIP-360).
   return isWhole(refused) ? { ...refusal, logStartOffset: partition.log.logStartOffset } : refusal;
 }
 
-/** Adds the condition of the acknowledgement to the waits, once. */
+/** Adds the wait for the acknowledgement to the request, once. */
 function awaitAcks(
   broker: BrokerContext,
   partition: Partition,
@@ -154,7 +155,7 @@ function errorOfWait(partition: Partition, outcome: boolean | null): number {
   if (outcome === false) {
     return partition.log.offline === null ? ErrorCode.NOT_LEADER_OR_FOLLOWER : ErrorCode.KAFKA_STORAGE_ERROR;
   }
-  // All replicas in sync have it, but they are now fewer than min.insync.replicas.
+  // All in-sync replicas have the batch, but there may now be fewer of them than min.insync.replicas.
   return partition.hasEnoughInSync ? ErrorCode.NONE : ErrorCode.NOT_ENOUGH_REPLICAS_AFTER_APPEND;
 }
 
@@ -174,7 +175,7 @@ function isWhole({ error }: AppendRefused): boolean {
     error !== "storage-error" && error !== "no-space";
 }
 
-/** Names the records because of which the others are refused too (KIP-467). */
+/** Lists the invalid records that caused the whole batch to be rejected (KIP-467). */
 function errorsOf({ records = [] }: AppendRefused): PartitionResult["recordErrors"] {
   return records.map(({ index, message }) => ({ batchIndex: index, batchIndexErrorMessage: message }));
 }

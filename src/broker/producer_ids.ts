@@ -17,7 +17,7 @@ export class ProducerIds {
     this.#broker = broker;
   }
 
-  /** Whether {@link take} has none; {@link refill} helps. */
+  /** Whether {@link take} has no id left; call {@link refill} then. */
   get isEmpty(): boolean {
     return this.#next >= this.#end;
   }
@@ -38,7 +38,7 @@ export class ProducerIds {
     return null;
   }
 
-  /** Requests more ids, once at a time. Resolves with an error code. */
+  /** Requests more ids, with at most one request in progress. Resolves with an error code. */
   refill(): Promise<number> {
     return this.#refill ??= this.#takeBlock().finally(() => this.#refill = undefined);
   }

@@ -1,6 +1,6 @@
 /**
- * Admits records to the topic of deployed stream programs: brokers run what is there, so it needs ALTER on the cluster,
- * and the broker notes in each record who has sent it.
+ * Checks writes to the topic of deployed stream programs. Brokers execute its contents, so a write needs ALTER on the
+ * cluster, and the broker adds the sender to each record.
  */
 
 import { encodeUtf8 } from "../core/bytes.ts";
@@ -14,8 +14,8 @@ import { type Principal, principalText } from "../security/principal.ts";
 import type { Access, Asker } from "../server/access.ts";
 
 /**
- * Brokers write to it, too: how each program does. A program outlives a delegation token, so a client with a token
- * may not deploy one.
+ * Brokers also write to the topic, to report the status of programs. A client with a delegation token may not deploy,
+ * because a program outlives the token.
  */
 export function mayWritePrograms(access: Access, asker: Asker): boolean {
   if (access.has(asker, ClusterRight.CLUSTER_ACTION)) return true;
@@ -23,8 +23,8 @@ export function mayWritePrograms(access: Access, asker: Asker): boolean {
 }
 
 /**
- * The batch with a header that names the sender, in place of any that it came with. Null unless there is exactly one
- * valid batch, without compression and transactions.
+ * Returns the batch with a sender header, which replaces any existing one. Null unless there is exactly one valid
+ * batch, uncompressed and not transactional.
  */
 export function signedBatch(bytes: Uint8Array | null, sender: Principal): Uint8Array | null {
   if (bytes === null || verifyBatch(bytes, 0, { fromProducer: true }) !== null) return null;

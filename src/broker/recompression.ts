@@ -16,7 +16,7 @@ import {
 import { compressionOf } from "../records/record.ts";
 import { recompressBatch, rewriteBatch } from "../records/rewrite_batch.ts";
 
-/** How many bytes one byte of a codec can hold at most. */
+/** The maximum compression ratio of each codec. */
 const MAX_RATIO: Readonly<Record<CompressionName, number>> = {
   none: 1,
   snappy: 64 / 3,
@@ -66,8 +66,8 @@ export interface ReadyBatch {
 }
 
 /**
- * The batch in the topic's codec: `records` themselves when {@link recompressionOf} returns null. A batch that cannot
- * fit into `max.message.bytes` is only decompressed until that is certain.
+ * The batch in the topic's codec, or `records` unchanged when {@link recompressionOf} returns null. Decompression stops
+ * as soon as the batch is certain to exceed `max.message.bytes`.
  */
 export function inTopicCodec(
   records: Uint8Array,
@@ -99,7 +99,7 @@ export function refuseRecompression(error: unknown): AppendRefused {
   return { error: "invalid-record", message: "produce: the records cannot be read" };
 }
 
-/** Where the header counts other records than there are offsets, the offsets have gaps. */
+/** The offsets have gaps if the record count in the header differs from the number of offsets. */
 export function isDense({ recordsCount, lastOffsetDelta }: BatchView): boolean {
   return recordsCount > 0 && lastOffsetDelta === recordsCount - 1;
 }

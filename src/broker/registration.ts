@@ -11,7 +11,7 @@ export interface Registrant {
   readonly rack: string | null;
   readonly endpoints: readonly EndpointImage[];
   readonly features: readonly SupportedFeature[];
-  /** Which run of an operating system it is on; undefined when that is unknown. */
+  /** Identifies the current boot of the machine; undefined when that is unknown. */
   readonly machine?: string | undefined;
 }
 

@@ -46,19 +46,19 @@ export interface ReplicaManagerParts
 export interface ReplicaEvents {
   /** A leader wants another ISR. */
   readonly onIsrWish: (partition: Partition) => void;
-  /** A partition is here, or has another state. */
+  /** Called when a partition is added or its state changes. */
   readonly onRole: (partition: Partition) => void;
-  /** A partition has taken a role later than the metadata gave it. */
+  /** Called when a partition takes its role later than the metadata assigned it. */
   readonly onLateRole: (partition: Partition) => void;
-  /** A partition was opened later than the metadata said, because its log could not be opened before. */
+  /** Called when a partition is opened late, because its log could not be opened earlier. */
   readonly onLate: (partition: Partition) => void;
-  /** A partition is not here any more. */
+  /** Called when a partition is removed from this broker. */
   readonly onGone: (partition: Partition) => void;
   /** A partition's log is damaged, or has gone offline. */
   readonly onDamaged: (partition: Partition) => void;
   /** Retention has removed records of a partition. */
   readonly onExpired: (partition: Partition) => void;
-  /** A partition is in another log directory. */
+  /** Called when a partition has moved to another log directory. */
   readonly onMoved: (partition: Partition) => void;
 }
 
@@ -78,11 +78,11 @@ interface HostedTopic {
 interface Unopened {
   /** Its state in the metadata. */
   readonly state: PartitionImage;
-  /** There were too many open files or no disk space: it is tried again. */
+  /** Whether the failure is transient (too many open files, or no disk space), so the open is retried. */
   readonly isPassing: boolean;
 }
 
-/** How long after a failure logs are opened again, in milliseconds. */
+/** The delay before a failed open is retried, in milliseconds. */
 const REOPEN_DELAY_MS = 5_000;
 
 export class ReplicaManager {
@@ -95,12 +95,12 @@ export class ReplicaManager {
   readonly #byName = new Map<string, HostedTopic>();
   readonly #byId = new Map<Uuid, HostedTopic>();
   readonly #context: PartitionContext;
-  /** Whether no log is opened or deleted any more. */
+  /** Once closed, no log is opened or deleted. */
   isClosed = false;
   /** When each follower last fetched. */
   readonly #heardMs = new Map<NodeId, number>();
   #openAgain: Timer | null = null;
-  /** Whether a log that no partition uses is a stray: the metadata are in force. */
+  /** Whether the metadata is applied, so that a log without a partition counts as stray. */
   #knowsStrays = false;
   readonly events: ReplicaEvents;
 
@@ -170,7 +170,7 @@ export class ReplicaManager {
     }
   }
 
-  /** A partition that is here, led or not. */
+  /** A partition with a replica on this broker, as leader or follower. */
   find(topic: string, index: number): Partition | undefined {
     return this.#byName.get(topic)?.partitions[index];
   }
@@ -198,14 +198,14 @@ export class ReplicaManager {
     return this.#whyNotHere(this.#byId.get(topicId), index);
   }
 
-  /** Whether a partition will be led here once its log is checked. That check is now done earlier. */
+  /** Whether this broker will lead a partition once its log is checked. If so, that check is prioritized. */
   isAwaited(topic: string, index: number): boolean {
     const unopened = this.#byName.get(topic)?.unopened.get(index);
     return unopened?.state.leader === this.#parts.nodeId &&
       this.logs.unchecked.want(partitionDirectoryName(topic, index));
   }
 
-  /** A follower fetches. */
+  /** Records a fetch from a follower. */
   onHeard(id: NodeId): void {
     this.#heardMs.set(id, this.#parts.clock.monotonicMs());
   }
@@ -216,8 +216,8 @@ export class ReplicaManager {
   }
 
   /**
-   * Brings logs and roles in line with `image`, which differs from the last one by `change`: one partition a step.
-   * The caller may do other work between the steps; after {@link close} there are none left.
+   * Updates logs and roles to match `image`, which differs from the last one by `change`, one partition per step. The
+   * caller may do other work between the steps; {@link close} ends them.
    */
   *apply(image: MetadataImage, change: MetadataChange): Generator<void> {
     // One change may delete a topic and create it again under the same name, so old logs are removed first.
@@ -231,8 +231,8 @@ export class ReplicaManager {
   }
 
   /**
-   * Sets logs aside that no partition of the metadata has here. Their topics may have gone while this broker was
-   * down, but the metadata may also belong to another cluster. So the logs are kept, as in Kafka.
+   * Renames the logs that the metadata does not assign to this broker. Their topics may have been deleted while this
+   * broker was down, but the metadata may also belong to another cluster. So the logs are kept, as in Kafka.
    */
   setStraysAside(): void {
     this.#knowsStrays = true;
@@ -263,14 +263,14 @@ export class ReplicaManager {
     });
   }
 
-  /** Ends everything that waits on a partition. The logs belong to the log manager. */
+  /** Completes all requests that wait for a partition. The log manager closes the logs. */
   close(): void {
     this.isClosed = true;
     this.#openAgain?.cancel();
     for (const partition of this.partitions()) partition.close();
   }
 
-  /** A fenced broker, one that stops, or another than the one that fetched is not proposed for an ISR. */
+  /** A broker is not eligible for the ISR if it is fenced, is stopping, or has restarted since its fetch. */
   #isEligible(id: NodeId, brokerEpoch: number, directory: Uuid): boolean {
     const broker = this.#parts.metadata.image.brokers.get(id);
     if (broker === undefined || broker.fenced || broker.inControlledShutdown) return false;
@@ -278,12 +278,15 @@ export class ReplicaManager {
     return brokerEpoch < 0 || brokerEpoch === broker.epoch;
   }
 
-  /** The error code for a partition that exists and is not served here; `hosted` is its topic if any of it is here. */
+  /**
+   * The error code for a partition that exists but is not served here. `hosted` is its topic, if this broker has any of
+   * its partitions.
+   */
   #whyNotHere(hosted: HostedTopic | undefined, index: number): number {
     if (hosted === undefined) return ErrorCode.NOT_LEADER_OR_FOLLOWER;
     const { unchecked } = this.logs;
     if (unchecked.want(partitionDirectoryName(hosted.name, index))) return ErrorCode.NOT_LEADER_OR_FOLLOWER;
-    // A log that cannot be opened counts as on a failed disk.
+    // A log that cannot be opened is treated like a log on a failed disk.
     const isLost = hosted.unopened.has(index) || (hosted.partitions[index]?.log.offline ?? null) !== null;
     return isLost ? ErrorCode.KAFKA_STORAGE_ERROR : ErrorCode.NOT_LEADER_OR_FOLLOWER;
   }
@@ -315,7 +318,7 @@ export class ReplicaManager {
     if (logs.unchecked.has(partitionDirectoryName(name, index))) return;
     try {
       const existing = logs.get(name, index);
-      // Its log is on a disk that may come back: another one elsewhere would only take room.
+      // Its log is on a disk that may come back, so a second log in another directory would only waste space.
       if (existing === undefined && hasFailed(directoryOf(state, nodeId))) return;
       // The log of a deleted topic must not become data of a new topic with the same name (KIP-516).
       if (existing !== undefined && existing.topicId !== null && existing.topicId !== id) {
@@ -355,7 +358,7 @@ export class ReplicaManager {
     if (partition !== undefined) this.events.onLate(partition);
   }
 
-  /** A log that had to be checked is open, or it is gone, so that its name is free. */
+  /** Called when a log has been checked and opened, or has been deleted so that its name is free. */
   #onSettled({ topic, partition: index }: TopicPartition): void {
     if (this.isClosed) return;
     const hosted = this.#byName.get(topic);

@@ -9,7 +9,7 @@ import { deleteTopics, type DeleteTopicsRequest } from "../protocol/messages/20_
 import { createPartitions, type CreatePartitionsRequest } from "../protocol/messages/37_create_partitions.ts";
 import type { Api, Decoded } from "../protocol/schema.ts";
 
-/** How many topics a part names. */
+/** The number of topics in one part. */
 const TOPICS_PER_PART = 64;
 /**
  * The most partitions that the controller creates in one request; a larger request must stay whole, because the
@@ -26,8 +26,8 @@ export interface Cutting {
 }
 
 /**
- * The request without topics beyond the controller's limit, and a request with those; null when there are none. They
- * would be refused anyway, but delay everybody.
+ * Splits off the topics beyond the controller's limit: returns the request without them and a request with only them,
+ * or null if there are none. The controller would reject them anyway, and they would delay other requests.
  */
 export function withinReach<R>(api: Api, request: R): readonly [within: R, beyond: R | null] {
   if (api.key !== createTopics.key) return [request, null];
@@ -84,7 +84,8 @@ function cut(api: Api, request: unknown, { defaultPartitions, nameOf }: Cutting)
 }
 
 /**
- * Groups of limited size; items with the same key are in the same group, because their answers depend on each other.
+ * Splits items into groups of limited size. Items with the same key stay together, because their results depend on each
+ * other.
  */
 function groups<T>(items: readonly T[], keyOf: (item: T) => string): T[][] {
   const all: T[][] = [];
@@ -96,7 +97,7 @@ function groups<T>(items: readonly T[], keyOf: (item: T) => string): T[][] {
   return all;
 }
 
-/** Combines the answers to all parts: lists are joined, and of numbers the largest is taken. */
+/** Merges the responses to all parts: concatenates lists and takes the maximum of numbers. */
 export function joined<T extends object>(answers: readonly T[]): T {
   if (answers.length === 1) return answers[0]!;
   const whole: Record<string, unknown> = {};

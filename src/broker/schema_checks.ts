@@ -47,7 +47,7 @@ export class SchemaChecks {
       const refused = await runSteps(this.#refusedOf(recordsOf(batch, { payload }), place), this.#work);
       return refused.length === 0 ? null : refuseNamed(refused, "invalid-record");
     } catch (error) {
-      // Producers try again: the batch itself may be right.
+      // The error is retriable, because the batch itself may be valid.
       return { error: "storage-error", message: `produce: the schemas cannot be read: ${messageOf(error)}` };
     } finally {
       discard(payload, batch.payload);
@@ -69,7 +69,7 @@ export class SchemaChecks {
   }
 }
 
-/** A key or value that memory alone does not clear. */
+/** A key or value that cannot be validated from the cache alone. */
 interface Open extends SchemaData {
   readonly index: number;
   readonly rule: PartRule;
@@ -82,7 +82,7 @@ class BatchCheck {
   readonly #checksData: boolean;
   readonly #schemas: RegisteredSchemas;
   #group: Open[] = [];
-  /** Whether everything is known that was registered before the batch came. */
+  /** Whether the cache has all schemas that were registered before the batch arrived. */
   #isFresh = false;
   #isAtLimit = false;
 
@@ -151,13 +151,13 @@ class BatchCheck {
     return this.#checksData || strategy !== "TopicNameStrategy";
   }
 
-  /** Whether the schema is known to be registered: under `subject`, or with null anywhere. */
+  /** Whether the schema is known to be registered under `subject`, or under any subject if that is null. */
   #isOf({ schema: name }: SchemaData, subject: string | null): boolean {
     const schema = this.#schemas.find(name);
     return schema !== null && (subject === null || schema.isOf(subject));
   }
 
-  /** The same with the newest state of the registry; otherwise the record is refused. */
+  /** Like {@link #isOf}, after a refresh from the registry. Rejects the record if the schema is not registered. */
   async #isOfNow(open: Open, subject: string | null): Promise<boolean> {
     if (!this.#isFresh) await this.#schemas.refresh();
     this.#isFresh = true;

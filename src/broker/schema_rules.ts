@@ -4,7 +4,7 @@ import type { SubjectNameStrategy } from "../config/table/record_schemas.ts";
 import type { TopicConfig } from "../config/table.ts";
 import type { RecordPart } from "../schemas/wire_format.ts";
 
-/** A part of each record that must name a registered schema. */
+/** A part of each record (key or value) that must refer to a registered schema. */
 export interface PartRule {
   readonly part: RecordPart;
   readonly strategy: SubjectNameStrategy;
@@ -12,11 +12,11 @@ export interface PartRule {
 
 export interface SchemaRules {
   readonly parts: readonly PartRule[];
-  /** Whether the parts must also be data of the schemas that they name. */
+  /** Whether the parts are also validated against their schemas. */
   readonly isDataChecked: boolean;
 }
 
-/** Null for a topic that takes all records. */
+/** Null for a topic without schema validation. */
 export function schemaRulesOf(config: TopicConfig): SchemaRules | null {
   const parts: PartRule[] = [];
   if (config["confluent.key.schema.validation"] || config["redpanda.key.schema.id.validation"]) {
@@ -36,7 +36,7 @@ export function schemaRulesOf(config: TopicConfig): SchemaRules | null {
   return parts.length === 0 ? null : { parts, isDataChecked: config["schema.data.validation"] };
 }
 
-/** The value that is set under either name; the default of the other does not count. */
+/** The value set under either config name. The default of the other name is ignored. */
 function strategyOf(names: readonly string[]): SubjectNameStrategy {
   const chosen = names.map((name) => name.slice(name.lastIndexOf(".") + 1) as SubjectNameStrategy);
   return chosen.find((one) => one !== "TopicNameStrategy") ?? "TopicNameStrategy";

@@ -15,7 +15,7 @@ export interface SlowDisksParts {
   readonly logger: Logger;
   /** `log.dir.slow.ms`, read at each check; 0 turns this off. */
   readonly slowMs: () => number;
-  /** A disk has become slow, or is well again. */
+  /** Called when a disk becomes slow or recovers. */
   readonly onChange: () => void;
 }
 
@@ -25,7 +25,7 @@ const RECOVERY_MS = 30_000;
 
 export class SlowDisks {
   readonly #parts: SlowDisksParts;
-  /** The slow ones by path, and since when they have been quick. */
+  /** The slow directories by path, with the time since which each has been fast again. */
   readonly #slow = new Map<string, number>();
   readonly #timer: Timer;
 

@@ -1,6 +1,6 @@
 /**
- * Topics as Metadata responses have them. Every client asks again and again, and the answer seldom changes, so a topic
- * is described once, until it or a broker changes.
+ * Caches the topic entries of Metadata responses. Clients request them often and they rarely change, so an entry is
+ * kept until its topic or a broker changes.
  */
 
 import { isInternalTopic } from "../core/topic_names.ts";
@@ -17,9 +17,9 @@ const FIRST_OFFLINE_VERSION = 5;
 
 export class TopicDescriptions {
   readonly #metadata: MetadataCache;
-  /** The brokers by which the known descriptions tell which replicas are offline. */
+  /** The broker set from which the cached entries computed their offline replicas. */
   #brokers: MetadataImage["brokers"] | null = null;
-  /** A topic that changes gets a new image, which is not in here. */
+  /** Keyed by image: a changed topic gets a new image, and so misses the cache. */
   #known = new WeakMap<TopicImage, TopicDescription>();
 
   constructor(metadata: MetadataCache) {

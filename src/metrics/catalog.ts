@@ -196,7 +196,7 @@ export const requestMetrics = labelled<ApiSample>(["api"], [
     jmx: "kafka.network:type=RequestMetrics,name=RequestsPerSec,request=*",
   }),
   counter("sluice_request_errors_total", {
-    help: "Errors in responses, one for each error code.",
+    help: "Errors in responses, by error code.",
     read: ({ name, errors }) => Array.from(errors, ([error, count]) => [[name, error], count]),
     labels: ["api", "error"],
     jmx: "kafka.network:type=RequestMetrics,name=ErrorsPerSec,request=*,error=*",
@@ -283,7 +283,7 @@ export const partitionMetrics = labelled<PartitionSample>(["topic", "partition"]
     read: (one) => one.lastStableOffset,
   }),
   gauge("sluice_partition_last_stable_offset_lag", {
-    help: "How many offsets open transactions hold back from committed reads.",
+    help: "The number of offsets that open transactions hide from read_committed consumers.",
     read: led((one) => one.highWatermark - one.lastStableOffset),
     jmx: "kafka.cluster:type=Partition,name=LastStableOffsetLag,topic=*,partition=*",
   }),
@@ -393,7 +393,7 @@ export const partitionMetrics = labelled<PartitionSample>(["topic", "partition"]
     jmx: "kafka.cluster:type=Partition,name=UnderMinIsr,topic=*,partition=*",
   }),
   gauge("sluice_partition_replica_lag_records", {
-    help: "How many records a follower is behind this leader.",
+    help: "The lag of a follower behind this leader, in records.",
     read: led(({ topic, partition, followerLags }) =>
       followerLags.map(({ brokerId, lag }) => [[topic, partition, brokerId], lag])
     ),
@@ -437,11 +437,11 @@ export const storageMetrics = labelled<DiskSample>(["directory"], [
 
 export const groupMetrics = labelled<GroupSample>(["group"], [
   gauge("sluice_group_members", {
-    help: "How many members a group has.",
+    help: "The number of members of a group.",
     read: (one) => one.members,
   }),
   gauge("sluice_group_generation", {
-    help: "How often the members of a group have changed.",
+    help: "The number of membership changes of a group.",
     read: (one) => one.generation,
   }),
   gauge("sluice_group_lag_records", {
@@ -461,7 +461,7 @@ export const groupPartitionMetrics = labelled<GroupPartitionSample>(["group", "t
     read: (one) => one.committedOffset,
   }),
   gauge("sluice_group_partition_lag_records", {
-    help: "How many records a group is behind in a partition.",
+    help: "The lag of a group in a partition, in records.",
     read: (one) => ifKnown(one.lag),
     jmx: "kafka.consumer:type=consumer-fetch-manager-metrics,client-id=* records-lag (of the consumer)",
   }),
@@ -523,7 +523,7 @@ export const quorumMetrics: Metrics<QuorumSample> = [
     jmx: "kafka.server:type=raft-metrics commit-latency-{avg,max}",
   }),
   gauge("sluice_quorum_replica_lag_records", {
-    help: "How far a node is behind the leader of the quorum.",
+    help: "The lag of a node behind the quorum leader.",
     read: ({ replicas }) =>
       replicas.map(({ id, isVoter, lag }) => [[id, isVoter ? "voter" : "observer"], lag]),
     labels: ["replica", "role"],
@@ -639,7 +639,7 @@ export const processMetrics: Metrics<ProcessSample & { readonly startedMs: numbe
     read: (one) => one.externalBytes,
   }),
   histogram("sluice_event_loop_delay_seconds", {
-    help: "How late timers of the event loop fire.",
+    help: "The event loop delay: how late timers fire.",
     read: (one) => one.loopDelay,
   }),
   gauge("sluice_longest_turn_seconds", {

@@ -9,7 +9,7 @@ const NAME = "max.connection.creation.rate";
 /** The default of the config. */
 const NO_LIMIT = 0x7fffffff;
 
-/** `config` gives the configs of the node, which may be others later. */
+/** `config` returns the node's current configs, which can change at run time. */
 export function acceptRate(config: () => BrokerConfig): AcceptRate {
   const windows = {
     count: config().get("quota.window.num"),
@@ -17,7 +17,7 @@ export function acceptRate(config: () => BrokerConfig): AcceptRate {
   };
   return new AcceptRate(windows, (listener) => {
     const now = config();
-    // Where the brokers have a listener of their own, clients must not use up its connections.
+    // If brokers have their own listener, clients must not use up its connection rate.
     const isProtected = now.get("listeners").length > 1 &&
       listener.toUpperCase() === interBrokerListener(now).toUpperCase();
     return {

@@ -1,6 +1,6 @@
 /**
- * The cluster's users, as the metadata log has them: their SCRAM keys serve every login with a name and a password,
- * SCRAM itself, PLAIN without a list of its own, and HTTP.
+ * The cluster's users from the metadata log. Their SCRAM keys verify every login with a name and a password: SCRAM,
+ * PLAIN without its own user list, and HTTP.
  */
 
 import { createHmac } from "node:crypto";
@@ -26,8 +26,8 @@ import type { PasswordLogin } from "../security/sasl/client_login.ts";
 import type { ScramAccount } from "../security/sasl/scram_server.ts";
 
 /**
- * How many passwords are salted at the same time: each keeps a thread busy for milliseconds, and files need threads,
- * too.
+ * The maximum number of concurrent password hashes. Each blocks a pool thread for milliseconds, and file I/O needs
+ * those threads too.
  */
 const MAX_AT_ONCE = 2;
 /** How many correct passwords are cached, so that not every HTTP request waits for its own check. */
@@ -39,20 +39,20 @@ export class Accounts {
   readonly #secret: Uint8Array;
   readonly #right = new Set<string>();
   readonly #tokenSecret: () => string | null;
-  /** By mechanism and id; many clients with one token wait for the same computation. */
+  /** Cached by mechanism and token id, so that clients with the same token share one computation. */
   readonly #tokens = new Map<string, Promise<ScramCredential>>();
   /** The last result of {@link findPeer}, and its key. */
   #peer: { readonly key: string; readonly credential: Promise<ScramCredential> } | null = null;
   readonly #salting = new LimitedRuns(MAX_AT_ONCE);
 
-  /** `tokenSecret` is what delegation tokens are made with; null when there are none. */
+  /** `tokenSecret` is the key that signs delegation tokens; null when they are disabled. */
   constructor(image: () => MetadataImage, random: Random, tokenSecret: () => string | null) {
     this.#image = image;
     this.#tokenSecret = tokenSecret;
     this.#secret = random.bytes(32);
   }
 
-  /** The user `name`, or a fictitious one, always the same, when there is none. */
+  /** The user `name`. For an unknown name it returns a deterministic fake user. */
   find(mechanism: ScramMechanism, name: string): ScramAccount {
     const principal = { type: "User", name };
     const credential = this.#image().scramCredentials.get(scramKey(name, mechanism.type));
@@ -64,9 +64,9 @@ export class Accounts {
   }
 
   /**
-   * The user that nodes log in to controllers with. Nodes also know the password from their own configs: no
-   * controller has the newest users before there is a leader, and there is no leader before they accept each other's
-   * logins.
+   * The user with which nodes log in to controllers. The password from the node's own configs is accepted too.
+   * Otherwise there is a deadlock: controllers get the newest users only from a leader, and can elect one only after
+   * they have logged in to each other.
    */
   async findPeer(mechanism: ScramMechanism, { user, password }: PasswordLogin): Promise<ScramAccount> {
     const account = this.find(mechanism, user);
@@ -106,7 +106,7 @@ export class Accounts {
     };
   }
 
-  /** Whether the user has this password. The check takes as long for an unknown user. */
+  /** Whether the user has this password. The check takes the same time for an unknown user. */
   async check(name: string, password: string): Promise<boolean> {
     const accounts = SCRAM_MECHANISMS.map((mechanism) => ({ mechanism, ...this.find(mechanism, name) }));
     const { mechanism, credential, isMadeUp } = accounts.find((one) => !one.isMadeUp) ?? accounts[0]!;
@@ -143,7 +143,7 @@ export class Accounts {
     return this.#salting.run(() => saltPassword(mechanism, password, salted));
   }
 
-  /** A new password has another stored key, so cached results end with the old one. */
+  /** The cache key includes the stored key, so a password change invalidates the entry. */
   #remember(known: string): void {
     if (this.#right.size >= MAX_CACHED_PASSWORDS) this.#right.delete(this.#right.values().next().value!);
     this.#right.add(known);

@@ -1,6 +1,6 @@
 /**
- * Kafka's own config files name the node itself as the controller to contact. Without any other one such a node must
- * found its cluster, as after `kafka-storage format --standalone`.
+ * Kafka's sample configs list the node itself as the controller to contact. If no other controller is listed, the node
+ * must create its cluster, as after `kafka-storage format --standalone`.
  */
 
 import { BrokerConfig } from "../config/broker_config.ts";

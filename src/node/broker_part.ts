@@ -27,7 +27,7 @@ export interface BrokerPlace {
   readonly joins: boolean;
 }
 
-/** Only a node that has remote storage loads it. */
+/** Loads the remote storage code lazily, only on a node that uses it. */
 async function remoteStorageOf(
   { platform, logger, options }: NodeContext,
   { config, directories }: BrokerPlace,

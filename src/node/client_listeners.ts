@@ -27,7 +27,9 @@ const SETTINGS: readonly BrokerConfigName[] = [
   "advertised.listeners",
   "listener.security.protocol.map",
 ];
-/** A port that was just released may not be free yet: the number of attempts, and the pauses between them. */
+/**
+ * A port that was just released may not be free yet, so binding is retried. These are the attempts and the back-off.
+ */
 const ATTEMPTS = 20;
 const PAUSE_MS = 50;
 
@@ -52,7 +54,7 @@ export class ClientListeners {
   #settled: Promise<void> = Promise.resolve();
   #isStopped = false;
 
-  /** Opens the listeners of a broker. Throws `NetworkError` when an address cannot be had. */
+  /** Opens the listeners of a broker. Throws `NetworkError` when an address is not available. */
   constructor(context: NodeContext, config: BrokerConfig, isBroker: boolean) {
     this.#context = context;
     this.server = context.newServer();
@@ -105,7 +107,7 @@ export class ClientListeners {
     this.#unfollow();
   }
 
-  /** Why the listeners cannot have these settings, or null. */
+  /** Validates new listener settings; returns the error message, or null. */
   async check(config: BrokerConfig, settings: Overrides): Promise<string | null> {
     const trial = config.withOverrides(settings);
     if (SETTINGS.some((name) => String(trial.get(name)) !== String(config.get(name)))) {
@@ -218,7 +220,7 @@ export class ClientListeners {
     const { name, advertised, protocol } = listener;
     const endpoint = endpointOf(listener, this.addresses.get(name)!, this.#context.hostName);
     this.#open.set(name, listener);
-    // Clients check the certificate against the advertised name, so no address of the machine will do.
+    // Clients verify the certificate against the advertised name, so an IP address of the machine cannot replace it.
     if (advertised !== null || protocol.endsWith("SSL")) this.advertised.set(name, endpoint);
     else this.advertised.delete(name);
   }

@@ -1,6 +1,6 @@
 /**
- * Finds the cluster again when all known controllers are gone: others may have replaced them since this node last
- * ran. Any node that it knows can name the current ones.
+ * Finds the cluster again when all known controllers are gone, because others may have replaced them since this node
+ * last ran. Any known node can report the current controllers.
  */
 
 import { peerEndpoint } from "../metadata/machines.ts";

@@ -25,7 +25,9 @@ export interface ClusterFacts {
   readonly controllers: readonly Address[];
   /** The address of the active controller; null while there is none. */
   readonly leader: Address | null;
-  /** Its node id, or -1. Nobody else tells all this, so that a node with this id runs. */
+  /**
+   * The id of the active controller, or -1. Only that node returns all these facts, so a node with this id is running.
+   */
   readonly leaderId: number;
   /** Every known node id in use. */
   readonly takenIds: ReadonlySet<number>;
@@ -35,22 +37,22 @@ export interface ClusterFacts {
 export interface ClusterSearchOptions extends ClientConnectionOptions {
   readonly clock: Clock;
   readonly logger: Logger;
-  /** The config that names the members; cluster.join by default. */
+  /** The name of the config that lists the members. Default: cluster.join. */
   readonly setting?: string;
-  /** The access to brokers among the contacted nodes; the same as for controllers unless given. */
+  /** How to connect to contacted nodes that are brokers. Default: as for controllers. */
   readonly brokers?: PeerAccess;
 }
 
 /** The network and login for one kind of nodes. */
 export interface PeerAccess {
   readonly network: Network;
-  /** Null when they ask for no login. */
+  /** Null when they require no authentication. */
   readonly login: ClientLogin | null;
 }
 
 const FIRST_BACKOFF_MS = 50;
 const MAX_BACKOFF_MS = 1_000;
-/** How often a start that waits says so again, in milliseconds. */
+/** How often the waiting message is repeated during startup, in milliseconds. */
 const REPEAT_MS = 5_000;
 
 /** Logs what a start waits for: at once, when the reason changes, and again every few seconds. */

@@ -20,7 +20,7 @@ export interface NodeDirectories {
   readonly logs: readonly string[];
   /** The directory of the metadata log: `metadata.log.dir`, or the first of `logs`. */
   readonly metadata: string;
-  /** The directories of `logs` that had replicas and are empty or fail now, with their former ids. */
+  /** The directories of `logs` that had replicas but are now empty or failing, with their former ids. */
   readonly missing: ReadonlyMap<string, Uuid>;
 }
 
@@ -55,7 +55,7 @@ export function nodeDirectories(config: BrokerConfig, { disk, logger }: Director
   return { logs, metadata, missing };
 }
 
-/** A slash at the end makes no other directory. */
+/** Ignores a trailing slash. */
 function isSamePath(one: string, other: string): boolean {
   return one.replace(/\/+$/, "") === other.replace(/\/+$/, "");
 }
@@ -68,21 +68,26 @@ function problemOf(disk: Disk, path: string): string | null {
     return null;
   } catch (error) {
     if (!(error instanceof DiskError)) throw error;
-    // Another process that uses it is no fault of the disk, and ends this start.
+    // A lock held by another process is not a disk failure; it aborts the start later.
     return error.code === "locked" ? null : error.message;
   }
 }
 
-/** Whether a node has kept logs in a directory, which is not so on a disk that was replaced or is not mounted. */
+/** Whether a directory contains logs. A replaced or unmounted disk has none. */
 export function hasLogs(disk: Disk, directory: string): boolean {
   return disk.exists(`${directory}/${RECOVERY_POINT_CHECKPOINT}`);
 }
 
-/** An unmounted disk leaves an empty directory, or none. What is written there would be hidden by the disk later. */
+/**
+ * An unmounted disk leaves an empty or missing directory. Data written there would be hidden once the disk is mounted.
+ */
 const HINT =
   `mount its disk and start again; if the disk is lost, create an empty file ${META_PROPERTIES} in it`;
 
-/** The directories to store for the next start; none for a node with a single one, which could not compare it. */
+/**
+ * The directories to record for the next start. Empty for a node with a single directory, which has nothing to compare
+ * it with.
+ */
 export function directoriesToNote(
   { logs, metadata }: NodeDirectories,
   metas: NodeMetas,

@@ -1,5 +1,5 @@
 /**
- * Reserves some disk space for the metadata log and for starts with a file of ballast. Other programs may fill a disk
+ * Reserves some disk space for the metadata log and for restarts, with a ballast file. Other programs may fill a disk
  * completely, and a node that cannot write the metadata log would continue with old metadata.
  */
 
@@ -11,7 +11,7 @@ import type { Timer, Timers } from "../platform/platform.ts";
 
 const FILE = ".sluice_ballast";
 const LOOK_INTERVAL_MS = 500;
-/** Its size as a part of `log.reserved.disk.bytes`, and at most of the disk. */
+/** The size of the ballast as a fraction of `log.reserved.disk.bytes`, capped at the same fraction of the disk. */
 const PART_OF_RESERVE = 1 / 16;
 const PART_OF_DISK = 1 / 50;
 /** The file is written again when the free space is this many times its size. */
@@ -22,7 +22,7 @@ export interface DiskBallastParts {
   readonly disk: Disk;
   readonly timers: Timers;
   readonly logger: Logger;
-  /** `log.reserved.disk.bytes`; 0 keeps nothing. */
+  /** `log.reserved.disk.bytes`; 0 disables the ballast. */
   readonly reservedBytes: () => number;
 }
 
@@ -58,7 +58,7 @@ export class DiskBallast {
         this.#resize(size, Math.min(wanted, size + PIECE_BYTES));
       }
     } catch (error) {
-      // The disk is full, or fails, which others report.
+      // The disk is full or failing; other components report that.
       if (!(error instanceof DiskError)) throw error;
     }
   }

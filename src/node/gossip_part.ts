@@ -28,12 +28,12 @@ import type { PeerListener, QuorumPart } from "./quorum_part.ts";
 const CODE_BYTES = 16;
 
 /**
- * How long a dead node counts as unreachable, in milliseconds. A node whose connections still work by then has only
- * lost its datagrams, perhaps to a new firewall, and gets the same timeouts as without gossip.
+ * How long a node declared dead counts as unreachable, in milliseconds. If its TCP connections still work after that,
+ * it has only lost its datagrams, perhaps to a new firewall. It then gets the same timeouts as without gossip.
  */
 const DEATH_VALID_MS = 10_000;
 
-/** Another node, as one process of it is registered. */
+/** One registered process of another node. */
 interface Peer {
   readonly address: Address;
   /** A random id of its process. */
@@ -94,7 +94,7 @@ export class GossipPart {
     this.#place = place;
     this.#gossip = new Gossip({
       localId: place.id,
-      // Higher than in the last process, unless the clock was set back; then other nodes tell the right one.
+      // Higher than in the previous process, unless the clock was set back; in that case other nodes correct it.
       incarnation: Math.max(0, Math.floor(clock.wallMs())),
       random: (bound) => random.below(bound),
       ...DEFAULT_TIMES,
@@ -103,7 +103,7 @@ export class GossipPart {
     this.#onImage(place.member.quorum.image);
   }
 
-  /** The state of a node; null when it is no member, or has never responded. */
+  /** The state of a node; null if it is not a member or has never responded. */
   standingOf(id: NodeId): Standing | null {
     return this.#gossip.standingOf(id);
   }
@@ -128,7 +128,7 @@ export class GossipPart {
     peers.delete(id);
     this.#peers = peers;
     if (peers.size > 0 && this.#socket === null) void this.#open();
-    // A new process of a node may not be reachable for datagrams.
+    // A restarted node may no longer be reachable over UDP.
     const kept = [...peers].filter(([id, peer]) => isSame(before.get(id) ?? peer, peer)).map(([id]) => id);
     for (const id of this.#deadMs.keys()) if (!kept.includes(id)) this.#deadMs.delete(id);
     if (kept.length < peers.size) this.#setMembers(kept);

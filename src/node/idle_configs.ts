@@ -9,12 +9,12 @@ import { formatValue } from "../config/values.ts";
 import type { Logger } from "../core/logger.ts";
 import { configuredListeners } from "./listeners.ts";
 
-/** The names among `settings` that are set to another value than the default, and not acted on. */
+/** The names in `settings` that have a non-default value but no effect. */
 function idleIn(config: BrokerConfig, settings: ReadonlyMap<string, string>): string[] {
   const isIdle = ([name, text]: [string, string]) => {
     const definition: Definition | undefined = definitionIn(brokerTable, baseName(name));
     if (definition === undefined) return false;
-    // Under the name of a listener, what all listeners share is not looked for.
+    // Configs that all listeners share are never read with a listener prefix.
     if (name.startsWith("listener.name.") && !isPerListener(baseName(name))) return true;
     if (definition.acts === true) return false;
     const fallback = formatValue(definition.type, config.defaultOf(baseName(name) as BrokerConfigName));

@@ -16,8 +16,8 @@ export class IpLimits {
   }
 
   /**
-   * The limits in `HOST:COUNT` entries by address, in the form of `canonicalHost`. As in Kafka, names are resolved when
-   * the config changes. Those whose addresses are not known yet are left out.
+   * Parses `HOST:COUNT` entries into limits by address, in the form of `canonicalHost`. As in Kafka, names are resolved
+   * when the config changes. Names that are not resolved yet are omitted.
    */
   in(text: string): ReadonlyMap<string, number> {
     if (text !== this.#text) {

@@ -1,6 +1,6 @@
 /**
- * Warns when a node has had no leader of the metadata quorum for long, and searches for one: without a leader it
- * cannot serve.
+ * Warns when a node has had no quorum leader for a long time, and searches for one, because the node cannot serve
+ * without it.
  */
 
 import type { PeerTransport } from "../quorum/peer_transport.ts";
@@ -32,7 +32,7 @@ export class LeaderWatch {
     this.#recall = tools.recall;
   }
 
-  /** Begins when the node takes part in the quorum. While it checks its logs before that, it cannot know a leader. */
+  /** Call it when the node joins the quorum. Before that, while it checks its logs, it cannot know a leader. */
   start(): void {
     this.#member.quorum.onLeadership(() => this.#look());
     this.#look();

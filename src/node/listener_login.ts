@@ -25,7 +25,7 @@ const DEFAULT_MECHANISMS: readonly SaslMechanism[] = ["SCRAM-SHA-256", "SCRAM-SH
 /** The services that verify credentials. */
 export interface LoginTools {
   readonly accounts: Accounts;
-  /** The login of other nodes; null or left out where they have none, or use certificates. */
+  /** The credentials of other nodes; null or omitted if they have none, or use certificates. */
   readonly peer?: PasswordLogin | null;
   readonly platform: Platform;
   readonly logger: Logger;
@@ -50,7 +50,7 @@ class CurrentLogin implements ListenerLogin {
   readonly #config: BrokerConfig;
   readonly #logger: Logger;
   #current: ConfiguredLogin;
-  /** The settings that the current one was made of. */
+  /** The settings from which the current login was built. */
   #made: readonly Overrides[];
 
   constructor(config: BrokerConfig, listener: string, tools: LoginTools) {
@@ -81,7 +81,7 @@ class CurrentLogin implements ListenerLogin {
     return this.#now.begin(mechanism);
   }
 
-  /** Every change of the configs comes with other maps. */
+  /** Every config change creates new maps, so they can be compared by identity. */
   #settings(): readonly Overrides[] {
     return [this.#config.overrides, this.#config.clusterDefaults];
   }
@@ -90,7 +90,7 @@ class CurrentLogin implements ListenerLogin {
     const [settings, before] = [this.#settings(), this.#made];
     if (settings.every((one, index) => one === before[index])) return this.#current;
     this.#made = settings;
-    // A new login would have to ask the identity provider for its keys again.
+    // Keep the current login if possible: a new one would fetch the identity provider's keys again.
     if (settings.every((one, index) => saslIn(one) === saslIn(before[index]!))) return this.#current;
     try {
       this.#current = this.#make();

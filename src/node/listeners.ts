@@ -1,6 +1,6 @@
 /**
- * The listeners of a node: those it is configured with, as Kafka writes them (`NAME://host:port`), and the one that
- * every controller has for its peers, whether or not anybody configured it.
+ * The listeners of a node: the configured ones, in Kafka's syntax (`NAME://host:port`), and the controller listener,
+ * which every controller has even if it is not configured.
  */
 
 import type { BrokerConfig } from "../config/broker_config.ts";
@@ -80,8 +80,8 @@ export function endpointOf(listener: ConfiguredListener, bound: Address, hostNam
 }
 
 /**
- * The listener on which the peers reach this node's controller. Nobody has to configure it: then it takes the host of
- * the first listener and a free port, the same one as at earlier starts (`rememberedPort`) because the peers know it.
+ * The listener on which peers reach this node's controller. If it is not configured, it uses the host of the first
+ * listener and a free port. Later starts reuse that port (`rememberedPort`), because the peers know it.
  */
 export function controllerListener(
   config: BrokerConfig,
@@ -92,7 +92,7 @@ export function controllerListener(
   const name = (config.get("controller.listener.names")[0] ?? "CONTROLLER").toUpperCase();
   const protocol = securityProtocolOf(config, name);
   const voter = quorumVoters(config).find(({ id }) => id === config.get("node.id"))?.endpoints[0];
-  // Other nodes connect to the address that they were told.
+  // Other nodes connect to the address in the list of voters.
   const advertised = voter === undefined ? null : { host: voter.host, port: voter.port };
   const listen = config.get("controller.listen");
   if (listen !== null) {
@@ -117,7 +117,7 @@ export function controllerAddresses(
   return [endpointOf(controllerListener(config, bound.port), bound, hostName), ...listed];
 }
 
-/** Binds the controller's listener. When its port was chosen by chance and is taken by now, another will do. */
+/** Binds the controller's listener. If its port was chosen automatically and is now in use, it picks another one. */
 export function bindController(
   server: Server,
   listener: ConfiguredListener & { readonly isChosen: boolean },

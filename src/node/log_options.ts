@@ -17,16 +17,16 @@ export function logManagerOptions(
   reports: LogReports,
 ): LogManagerOptions {
   const { platform, config } = node;
-  // Topics have their own configs once the metadata is replayed; until then the broker's defaults will do.
+  // Use the broker's defaults until the metadata, which has the topic configs, is replayed.
   const defaults = logConfigOf(config.topic());
   return {
     platform,
     directories,
     missing: new Set(missing.keys()),
     configOf: () => defaults,
-    // The controller looks after that one itself.
+    // The controller manages the metadata log itself.
     isForeign: ({ topic }) => topic === METADATA_TOPIC,
-    // Whole groups and transactions wait for their coordinators.
+    // Internal topics are checked first, because groups and transactions wait for their coordinators.
     checkLater: { isUrgent: isInternalTopic },
     isCordoned: (directory) => isCordoned(config, directory),
     lock: false,
@@ -38,7 +38,7 @@ export function logManagerOptions(
   };
 }
 
-/** Has the logs cleaned from now on: every one of them has the configs of its topic. */
+/** Starts retention and compaction. Call it once every log has the configs of its topic. */
 export function startCleaning(logs: LogManager, config: BrokerConfig): void {
   logs.startRetention({
     checkIntervalMs: config.get("log.retention.check.interval.ms"),
@@ -53,7 +53,7 @@ export function startCleaning(logs: LogManager, config: BrokerConfig): void {
   });
 }
 
-/** How compaction works now. */
+/** The current compaction settings. */
 export function compactionSettings(config: BrokerConfig): CompactionRunnerSettings {
   return {
     isEnabled: config.get("log.cleaner.enable"),

@@ -23,7 +23,7 @@ import { type NodeNotes, readNotes } from "./node_notes.ts";
 export interface Membership {
   /** The `meta.properties` of the data directory; null on the first start. */
   readonly existing: MetaProperties | null;
-  /** The cluster that the node joins on its first start; null when it founds one, or when it did so before. */
+  /** The cluster that the node joins on its first start; null if it creates a cluster, or has started before. */
   readonly joining: ClusterFacts | null;
   readonly roles: readonly string[];
   readonly notes: NodeNotes;
@@ -37,7 +37,7 @@ export type MembershipSearch = ClusterSearchOptions & Parameters<typeof readMeta
 
 /** How long a node waits for the cluster that it joins, in milliseconds. */
 const FIRST_JOIN_TIMEOUT_MS = 30_000;
-/** With this many voters a new node without configured roles does not become another one. */
+/** If the cluster has this many voters, a new node without configured roles becomes only a broker. */
 const MAX_AUTOMATIC_VOTERS = 5;
 
 /** Finds the node's place. Throws `UsageError` when its directory belongs to another node or cluster. */
@@ -48,7 +48,7 @@ export async function findMembership(
 ): Promise<Membership> {
   const existing = readMetaProperties(search, directory);
   const written = readNotes(search.disk, directory);
-  // Without an id the first start has not come far enough to make this a member of any cluster.
+  // Without an id, the first start failed before the node became a member of a cluster.
   const notes = existing === null ? { ...written, controllers: [] } : written;
   const setting = memberSetting(config, existing);
   const members = config.get(setting).map((one) => parsePeerAddress(one, setting));
@@ -76,8 +76,8 @@ export async function findMembership(
 }
 
 /**
- * The config that names nodes of the cluster. A directory that nobody has formatted does not say whose it is, so that
- * the controllers to ask tell the cluster's id too.
+ * The config that lists nodes of the cluster. An unformatted directory has no cluster id, so the listed controllers
+ * provide that too.
  */
 function memberSetting(config: BrokerConfig, existing: MetaProperties | null) {
   const isToldApart = existing !== null || config.get("cluster.id") !== null ||
@@ -85,7 +85,7 @@ function memberSetting(config: BrokerConfig, existing: MetaProperties | null) {
   return isToldApart ? "cluster.join" : "controller.quorum.bootstrap.servers";
 }
 
-/** A first start needs the cluster; later ones can go by their metadata log. */
+/** A first start must reach the cluster; later starts can use their metadata log. */
 async function lookFor(
   members: readonly Address[],
   existing: MetaProperties | null,
@@ -101,7 +101,9 @@ async function lookFor(
   }
 }
 
-/** The roles that the config names, or else both; only broker when others are named as voters, or are enough. */
+/**
+ * The configured roles. The default is both, or only broker if the voters are other nodes or there are enough of them.
+ */
 function rolesOf(config: BrokerConfig, joining: ClusterFacts | null): readonly string[] {
   const roles = config.get("process.roles");
   if (config.statics.has("process.roles")) return roles;
@@ -112,8 +114,8 @@ function rolesOf(config: BrokerConfig, joining: ClusterFacts | null): readonly s
 }
 
 /**
- * The id of this node: the one it was told or has had before, else the lowest that is above all that are taken. A
- * newcomer that will be a broker takes it by registering, so that two that come together do not get the same.
+ * The id of this node: the configured or stored one, otherwise one above the highest id in use. A new broker claims the
+ * id by registering, so that two nodes that join at the same time get different ids.
  */
 export async function nodeIdOf(
   config: BrokerConfig,
@@ -173,7 +175,7 @@ async function tryId(
 ): Promise<number> {
   const connection = await ClientConnection.open(leader, search);
   try {
-    // The directories get their ids once the node has one; the registration that counts tells them.
+    // The directories get their ids after the node has one; the final registration reports them.
     const logDirs = [uuidFromRandom((length) => search.random.bytes(length))];
     const response = await connection.send(
       brokerRegistration,
@@ -185,14 +187,14 @@ async function tryId(
   }
 }
 
-/** Whether this node has joined its cluster, on this start or an earlier one, rather than founded it. */
+/** Whether this node joined its cluster, on this start or an earlier one, rather than created it. */
 function hasJoined({ joining, notes }: Membership): boolean {
   return joining !== null || notes.controllers.length > 0;
 }
 
 /** The notes to store for the next start. */
 export function notesOf(membership: Membership, controllerPort: number): NodeNotes {
-  // A node that founded its cluster finds the others in its metadata log, whatever it was told to join later.
+  // A node that created its cluster finds the others in its metadata log, and ignores a later --join.
   const controllers = hasJoined(membership) ? membership.controllers : [];
   return { ...membership.notes, controllerPort, controllers };
 }

@@ -35,14 +35,14 @@ import type { NodeSchemaRegistry } from "./schema_registry.ts";
 
 export type { NodeOptions, WatchedParts } from "./node_context.ts";
 
-/** The components of a running node, in the order in which they stop. */
+/** The components of a running node, in shutdown order. */
 interface NodeParts {
   /** Null on a node that is only a controller. */
   readonly broker: BrokerPart | null;
   readonly quorum: QuorumPart;
-  /** Null where it is off. */
+  /** Null when gossip is disabled. */
   readonly gossip: GossipPart | null;
-  /** Null when it is off. */
+  /** Null when HTTP is disabled. */
   readonly http: NodeHttp | null;
   readonly schemas: NodeSchemaRegistry;
   readonly clients: OwnClients;
@@ -58,7 +58,7 @@ interface NodePlace {
   readonly controllerAddress: Address | null;
 }
 
-/** A node that serves. */
+/** A running node. */
 export class Node {
   readonly id: number;
   readonly clusterId: string;
@@ -69,7 +69,7 @@ export class Node {
   readonly controllerAddress: Address | null;
   /** Where health, metrics, REST and dashboard are; null when they are off. */
   readonly httpAddress: Address | null;
-  /** Where the schema registry is served alone. */
+  /** The addresses of the dedicated schema registry listeners. */
   readonly registryAddresses: readonly Address[];
   readonly #parts: NodeParts;
   #stopped: Promise<void> | undefined;
@@ -87,8 +87,8 @@ export class Node {
 
   /**
    * Starts a node; resolves when clients can produce and consume, or, on a node that is only a controller, when it
-   * takes part in the quorum. Throws `UsageError`, `UnreachableError`, `DiskError` or `NetworkError`, each naming
-   * what is wrong, and leaves nothing behind that runs.
+   * takes part in the quorum. Throws `UsageError`, `UnreachableError`, `DiskError` or `NetworkError`, each with the
+   * cause, after it has stopped everything that it started.
    */
   static async start(options: NodeOptions): Promise<Node> {
     const undo: Undo[] = [];
@@ -134,7 +134,7 @@ export class Node {
     const search = { ...platform, ...link, logger, brokers };
     const membership = await findMembership(options.config, directories.metadata, search);
     const { roles, joining, joins, existing } = membership;
-    // The controller reads them when it creates the cluster, too late to report errors.
+    // Validate them now: the controller reads them when it creates the cluster, which is too late to report errors.
     if (joining === null && existing === null) firstUserRecords(options.config, platform);
     const isBroker = roles.includes("broker");
 
@@ -155,7 +155,7 @@ export class Node {
     );
     const known = joining?.clusterId ?? existing?.clusterId ?? clusterIdOfVoters(config);
     const clusterId = config.get("cluster.id") ?? known;
-    // The note that it has joined comes first: with only its cluster id written, the next start would found a cluster.
+    // Record the join first. If only the cluster id were written, the next start would create a new cluster.
     const notes = notesOf(membership, peers.chosenPort);
     await writeNotes(platform.disk, directories.metadata, notes);
     const metas = await openMetas(directories, platform, { nodeId: id, clusterId });
@@ -208,7 +208,7 @@ export class Node {
     else programs?.set(name, isFailing);
   }
 
-  /** A new client of its cluster that has the rights of a node; callers close it. */
+  /** A new client of the cluster with the permissions of a node. The caller closes it. */
   openClient(clientId: string): Cluster {
     return this.#parts.clients.open(clientId);
   }

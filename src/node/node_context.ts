@@ -43,7 +43,7 @@ export interface NodeOptions {
   readonly demo?: DemoControl;
   /** The other brokers of this machine that share its HTTP port; none by default. */
   readonly neighbours?: Neighbours;
-  /** Makes the remote storage of a simulation, which must not wait for modules to load. */
+  /** Creates the remote storage in a simulation, which cannot wait for modules to load. */
   readonly remoteStorage?: (parts: Pick<RemoteStorageParts, "url" | "note">) => RemoteStorage;
   /** Called with the node's parts right before it joins its cluster, for a simulation. */
   readonly onParts?: (parts: WatchedParts) => void;
@@ -54,19 +54,19 @@ export interface WatchedParts {
   readonly quorum: MetadataQuorum;
   /** Null on a node that is only a controller. */
   readonly broker: Broker | null;
-  /** Null where it is off. */
+  /** Null when gossip is disabled. */
   readonly gossip: GossipPart | null;
 }
 
 /** A function that undoes a step of a failed start. */
 export type Undo = () => void | Promise<void>;
 
-/** Requests of one connection that may await their answers; more are read when some of these are done. */
+/** The maximum number of in-flight requests per connection. More are read when some of them complete. */
 const MAX_IN_FLIGHT = 64;
-/** How long clients may take to read their last answers when a server stops, in milliseconds. */
+/** How long clients may take to read their last responses when a server stops, in milliseconds. */
 export const DRAIN_MS = 3_000;
 
-/** The features of this program, as registrations and ApiVersions tell them. */
+/** The supported features, as reported in registrations and ApiVersions. */
 export const supportedFeatures = [...SUPPORTED_FEATURES]
   .map(([name, { min, max }]) => ({ name, minVersion: min, maxVersion: max }));
 
@@ -75,12 +75,12 @@ export class NodeContext {
   readonly platform: Platform;
   readonly logger: Logger;
   readonly hostName: string;
-  /** The platform's network, and one inside the process by which a combined node's parts reach each other. */
+  /** The platform's network, plus an in-process network that connects the components of a combined node. */
   readonly network: Network;
   readonly tls: NodeTls;
-  /** The same network, with TLS where other nodes speak it. */
+  /** The same network, with TLS if the other nodes use it. */
   readonly towards: { readonly brokers: Network; readonly controllers: Network };
-  /** The config that changes with the metadata, once the node knows who it is. */
+  /** The dynamic config, which follows the metadata once the node knows its id. */
   config: BrokerConfig;
   /** The newest metadata, once this node has any. */
   image: () => MetadataImage = () => emptyImage("");
@@ -118,16 +118,16 @@ export class NodeContext {
     this.onFailure = onFailure;
   }
 
-  /** How the clients of a listener log in; null when they need not. */
+  /** The authentication of a listener; null if it requires none. */
   loginOf(config: BrokerConfig, listener: string): ListenerLogin | null {
     return listenerLogin(config, listener, this);
   }
 
-  /** The same for the listener of a controller, where the other nodes log in. */
+  /** Like {@link loginOf}, for the controller listener, where the other nodes log in. */
   controllerLoginOf(config: BrokerConfig, listener: string): ListenerLogin | null {
     const { accounts, platform, logger, logins } = this;
     const { who = null } = logins.controllers ?? {};
-    // Tokens are not of the nodes' own making.
+    // Tokens are issued by an identity provider, not by the nodes.
     const peer = who?.isToken === true ? null : who;
     return listenerLogin(config, listener, { accounts, platform, logger, peer });
   }

@@ -1,7 +1,7 @@
 /**
- * Facts for the next start that are in no file of Kafka's: `sluice.properties` beside the metadata log. Without it a
- * node would come back on another port than its peers know, or, if it fails between joining a cluster and learning
- * its voters, found a cluster of its own.
+ * State for the next start that Kafka's files do not hold: `sluice.properties` beside the metadata log. Without it, a
+ * node would restart on a port that its peers do not know. And a node that crashed between joining a cluster and
+ * learning its voters would create a new cluster.
  */
 
 import { encodeUtf8 } from "../core/bytes.ts";
@@ -20,9 +20,9 @@ const LOG_DIR = "log.dir.";
 export interface NodeNotes {
   /** The port that the controller's listener chose on the first start; 0 when it never did. */
   readonly controllerPort: number;
-  /** Where the controllers of the cluster were that this node joined; empty for a node that founded one. */
+  /** The controller addresses of the cluster that this node joined; empty if it created the cluster. */
   readonly controllers: readonly Address[];
-  /** The ids of the log directories besides this one, by path: one that is empty later has lost its disk. */
+  /** The ids of the other log directories, by path. If one of them is empty later, its disk is lost. */
   readonly logDirs?: ReadonlyMap<string, Uuid>;
   /** The content of `meta.properties`, in case somebody deletes the file. */
   readonly meta?: MetaProperties;
@@ -63,7 +63,7 @@ export function readNotes(disk: Disk, directory: string): NodeNotes {
   };
 }
 
-/** Writes the notes when they say something new. */
+/** Writes the notes if they have changed. */
 export async function writeNotes(disk: Disk, directory: string, notes: NodeNotes): Promise<void> {
   const text = encodeNotes(notes);
   if (text === encodeNotes(readNotes(disk, directory))) return;

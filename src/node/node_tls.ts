@@ -33,7 +33,7 @@ export class NodeTls {
     this.#config = options.config;
   }
 
-  /** Reads keys and certificates. Throws {@link UsageError} when a listener with TLS cannot have any. */
+  /** Reads keys and certificates. Throws {@link UsageError} if they cannot be loaded for a TLS listener. */
   static async open(options: NodeOptions): Promise<NodeTls> {
     const tls = new NodeTls(options);
     try {
@@ -62,7 +62,7 @@ export class NodeTls {
     return { tls: () => ({ context: kept.context, clientAuth: this.#clientAuth(name) }) };
   }
 
-  /** Where clients log in, only the listener's own config asks them for a certificate, too (KIP-684). */
+  /** A SASL listener requests a client certificate only if its own listener-prefixed config says so (KIP-684). */
   #clientAuth(listener: string): ClientAuth {
     return securityProtocolOf(this.#config, listener) === "SASL_SSL"
       ? ownListenerSetting(this.#config, "ssl.client.auth", { listener }) ?? "none"
@@ -118,7 +118,7 @@ export class NodeTls {
     this.#kept.delete(name);
   }
 
-  /** `network`, with TLS where the brokers among themselves, or the controllers, speak it. */
+  /** `network`, with TLS if the inter-broker or the controller listener uses it. */
   towards(peers: "brokers" | "controllers", network: Network): Network {
     const name = peers === "brokers" ? interBrokerListener(this.#config) : this.#controllerListener();
     const kept = this.#kept.get(name);

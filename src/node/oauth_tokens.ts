@@ -11,12 +11,12 @@ import type { JaasEntry } from "../security/sasl/jaas.ts";
 import { signedTokens, unsecuredTokens } from "../security/sasl/jwt.ts";
 import type { CheckToken } from "../security/sasl/oauth_bearer.ts";
 
-/** No provider has more keys than fit into this. */
+/** The size limit for the key set of an identity provider. */
 const MAX_KEYS_BYTES = 1024 * 1024;
 
 /**
- * The check of a listener. Without a place for keys, Kafka takes tokens that nobody has signed; here only when a JAAS
- * line says that it is meant. Throws {@link UsageError} when the configs leave open whose tokens are good.
+ * The token check of a listener. Without a JWKS URL, Kafka accepts unsigned tokens; Sluice does so only if a JAAS
+ * config asks for it. Throws {@link UsageError} if the configs do not specify which tokens to trust.
  */
 export function tokenCheck(
   config: BrokerConfig,

@@ -8,14 +8,16 @@ const RECOMMENDED_FILES = 4096;
 /** The part of the limit that is reserved for logs. */
 const RESERVED_SHARE = 1 / 8;
 
-/** How many connections leave enough files for the logs; no limit where the system's is not known. */
+/**
+ * The maximum number of connections that leaves enough files for the logs; unlimited if the system's limit is unknown.
+ */
 export function connectionsWithin({ openFilesLimit = 0 }: Pick<Disk, "openFilesLimit">): number {
   return openFilesLimit === 0 ? Infinity : Math.floor(openFilesLimit * (1 - RESERVED_SHARE));
 }
 
-/** The part of the limit from which idle HTTP connections are closed. */
+/** The fraction of the limit above which idle HTTP connections are closed. */
 const CROWDED_SHARE = 3 / 4;
-/** How many files are set aside for logs, and which part of all at the most. */
+/** How many files are reserved for logs, and the largest fraction of the limit that this may be. */
 const RESERVED_FOR_LOGS = { files: 64, share: 1 / 16 };
 
 /** Reserves open files for logs, and returns whether HTTP must limit its connections because most files are in use. */

@@ -1,6 +1,6 @@
 /**
- * The clients within a node, such as HTTP and the schema registry. They reach the node's own broker through memory
- * and all others over the network. Without an own broker they start at any live one.
+ * The clients within a node, such as HTTP and the schema registry. They reach the node's own broker through memory and
+ * all others over the network. On a node without a broker they bootstrap from any live broker.
  */
 
 import { Cluster } from "../client/cluster.ts";
@@ -13,7 +13,7 @@ import type { Registry } from "../server/registry.ts";
 import type { Server } from "../server/server.ts";
 import type { NodeContext } from "./node_context.ts";
 
-/** The listener of the node's own broker that only they reach. */
+/** The in-process listener of the node's broker, which only these clients can reach. */
 const LISTENER = "LOCAL";
 const REQUEST_TIMEOUT_MS = 30_000;
 const CONNECT_TIMEOUT_MS = 5_000;
@@ -27,7 +27,7 @@ export class OwnClients {
     this.#context = context;
   }
 
-  /** Makes this node's broker, with the handlers of `registry`, their bootstrap server. */
+  /** Uses this node's broker, with the handlers of `registry`, as the bootstrap server of these clients. */
   useBroker(server: Server, registry: Registry): void {
     this.#broker = { server, registry };
   }

@@ -1,4 +1,6 @@
-/** The login of a node at other nodes, from Kafka's configs: the JAAS line of the listener that it connects to. */
+/**
+ * The credentials with which a node logs in to other nodes, from the JAAS config of the listener that it connects to.
+ */
 
 import type { BrokerConfig } from "../config/broker_config.ts";
 import { listenerSetting } from "../config/listener_settings.ts";
@@ -38,7 +40,7 @@ export function interBrokerListener(config: BrokerConfig): string {
   return isSaid ? protocol : listeners[0] ?? protocol;
 }
 
-/** The login of the first user that the configs name; null when there is none, or the file is gone by now. */
+/** The credentials of the first user in the configs; null if there is none, or if the file no longer exists. */
 function firstUserLogin(config: BrokerConfig, platform: Platform): ClientLogin | null {
   const file = config.get("cluster.first.users.file");
   if (file !== null && !platform.disk.exists(file)) return null;
@@ -51,9 +53,9 @@ function firstUserLogin(config: BrokerConfig, platform: Platform): ClientLogin |
 type MechanismConfig = "sasl.mechanism.inter.broker.protocol" | "sasl.mechanism.controller.protocol";
 
 /**
- * The login for the listener called `listener` of another node; null when it asks for none. Unless somebody says how,
- * nodes log in as the first of the users that the cluster has begun with. Throws {@link UsageError}
- * when there are other nodes and the configs do not say with what.
+ * The credentials for the listener `listener` of another node; null if it requires none. By default, nodes log in as
+ * the first initial user of the cluster. Throws {@link UsageError} if there are other nodes but no credentials are
+ * configured.
  */
 function peerLogin(
   config: BrokerConfig,

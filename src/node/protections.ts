@@ -12,7 +12,9 @@ import { interBrokerListener } from "./peer_login.ts";
 
 const MAP = "listener.security.protocol.map";
 
-/** Throws {@link UsageError} with a line for each listener that the map of protected ones leaves out. */
+/**
+ * Throws {@link UsageError} with a line for each listener that is missing from a protocol map with secured listeners.
+ */
 export function refuseUnmappedListeners(config: BrokerConfig): void {
   if (!isProtectionMapped(config)) return;
   const problems = new Set<string>();
@@ -26,7 +28,7 @@ export function refuseUnmappedListeners(config: BrokerConfig): void {
 }
 
 /**
- * Throws {@link UsageError} when the brokers are to talk to each other under a protection that their listener has not.
+ * Throws {@link UsageError} if the inter-broker listener does not use the configured inter-broker security protocol.
  */
 export function refuseOpenPeers(config: BrokerConfig): void {
   const wanted = config.get("security.inter.broker.protocol");

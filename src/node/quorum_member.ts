@@ -32,9 +32,9 @@ export class QuorumMember {
     return new QuorumMember({ controller, quorum: controller.quorum }, own);
   }
 
-  /** Where the active controller is to be asked, as far as this node knows; null while there is none. */
+  /** The address of the active controller, as far as this node knows; null while there is none. */
   get activeAddress(): Address | null {
-    // Asking a leader that is not ready yet would only be refused.
+    // A leader that is not active yet would reject the request.
     if (this.controller?.isActive === true) return this.#ownAddress;
     const { leaderId } = this.quorum.leadership;
     if (leaderId < 0 || leaderId === this.#nodeId) return null;

@@ -1,4 +1,6 @@
-/** A node's place in the metadata quorum: the listener for its peers, the way to them, and the metadata log. */
+/**
+ * A node's membership in the metadata quorum: the listener for its peers, the transport to them, and the metadata log.
+ */
 
 import type { BrokerConfig } from "../config/broker_config.ts";
 import { GossipKeys } from "../gossip/keys.ts";
@@ -25,7 +27,7 @@ const IN_PROCESS_LISTENER = "IN_PROCESS";
 /** How long the quorum may take to hand over leadership when the node stops, in milliseconds. */
 const HANDOVER_MS = 5_000;
 
-/** The listener for the peers of a node's controller, open and not served yet. */
+/** The controller listener for peers, bound but not yet serving. */
 export class PeerListener {
   readonly server: Server;
   readonly name: string;
@@ -92,7 +94,7 @@ export class QuorumPart {
     this.#watch = parts.watch;
   }
 
-  /** Opens the metadata log; it sends and answers nothing before {@link start}. */
+  /** Opens the metadata log. It sends and handles no requests before {@link start}. */
   static async open(
     context: NodeContext,
     place: Pick<QuorumOptions, "config" | "meta" | "directory" | "joins">,
@@ -138,7 +140,7 @@ export class QuorumPart {
     return { supported, finalized, finalizedEpoch: image.offset };
   };
 
-  /** Takes part in the quorum, and answers its peers, whose requests are for a replica that has been started. */
+  /** Starts the raft replica first, and then serves its peers, whose requests need a running replica. */
   start(): void {
     this.member.start();
     this.#watch.start();

@@ -1,7 +1,7 @@
 /**
- * Makes a controller the only voter of its cluster when the majority is lost for good. Raft cannot decide that: the
- * operator declares that the others do not come back. This writes what a leader would have sent to the last survivor:
- * a new epoch, and a voter set with only this controller.
+ * Makes a controller the only voter of its cluster when the majority is permanently lost. Raft cannot decide that: the
+ * operator declares that the others do not come back. This writes what a leader would have sent to the last survivor: a
+ * new epoch, and a voter set with only this controller.
  */
 
 import { UsageError } from "../core/errors.ts";
@@ -20,18 +20,24 @@ import { type Machine, withMetadataLog } from "./stopped_metadata.ts";
 /** The state of a controller on one disk. */
 export interface Remains {
   readonly meta: MetaProperties;
-  /** This controller as the voter set has it, or would have it. */
+  /** This controller's entry in the voter set, or the entry that it would have. */
   readonly own: Voter;
-  /** False for one that only followed: with two nodes one of them votes. */
+  /** False for an observer; in a cluster of two nodes only one is a voter. */
   readonly isVoter: boolean;
   /** The other voters. */
   readonly others: readonly Voter[];
-  /** Where the metadata log ends: of several survivors the one with the later epoch, then offset, knows most. */
+  /**
+   * The end of the metadata log. Among several survivors, the one with the highest epoch, then offset, is the most up
+   * to date.
+   */
   readonly endOffset: Offset;
   readonly endEpoch: LeaderEpoch;
 }
 
-/** Reads the quorum state of a stopped controller. Throws {@link UsageError} when it is none, or knows no voters. */
+/**
+ * Reads the quorum state of a stopped controller. Throws {@link UsageError} if the node is not a controller, or knows
+ * no voters.
+ */
 export async function readRemains(machine: Machine, directory: string, logger: Logger): Promise<Remains> {
   const meta = readMetaProperties(machine, directory);
   if (meta === null || !machine.disk.exists(`${directory}/${METADATA_LOG}`)) {
@@ -51,7 +57,7 @@ export async function readRemains(machine: Machine, directory: string, logger: L
     }
     return {
       meta,
-      // Where it listens it writes down itself once it leads.
+      // The controller records its own endpoints once it is the leader.
       own: seat ?? { ...key, endpoints: [], ...SUPPORTED_KRAFT_VERSIONS },
       isVoter: seat !== undefined,
       others: voters.filter((voter) => voter !== seat),
@@ -61,18 +67,18 @@ export async function readRemains(machine: Machine, directory: string, logger: L
   });
 }
 
-/** Whether the voters without `lost` cannot elect anybody. */
+/** Whether the voters without `lost` are too few to elect a leader. */
 export function isMajorityLost({ isVoter, others }: Remains, lost: readonly number[]): boolean {
   const left = Number(isVoter) + others.filter(({ id }) => !lost.includes(id)).length;
   return left < majorityOf(others.length + Number(isVoter));
 }
 
-/** Writes down that this controller is the only voter from now on. Throws `DiskError`. */
+/** Records that this controller is the only voter from now on. Throws `DiskError`. */
 export async function voteAlone(machine: Machine, directory: string, logger: Logger): Promise<void> {
   const { own, meta, endEpoch } = await readRemains(machine, directory, logger);
   const voter = { ...own, directoryId: meta.directoryId };
   await withMetadataLog(machine, { directory, logger }, async (log) => {
-    // Committed records that this log lacks are given up.
+    // Committed records that are missing from this log are abandoned.
     machine.disk.remove(`${directory}/${COMMIT_MARK}`);
     const stateFile = new QuorumStateFile(machine.disk, log.directory);
     const epoch = Math.max(stateFile.read().leaderEpoch, endEpoch) + 1 as LeaderEpoch;

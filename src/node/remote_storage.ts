@@ -18,7 +18,7 @@ export interface RemoteStorageParts {
 
 export class RemoteStorage {
   readonly #parts: RemoteStorageParts;
-  /** Null where this node only reads. */
+  /** Null on a read-only node. */
   #cluster: ClusterStore | null = null;
   #backup: StoreBackup | null = null;
 
@@ -49,7 +49,7 @@ export class RemoteStorage {
     if (store !== undefined) this.#backup = new StoreBackup({ ...parts, store, rights: store });
   }
 
-  /** Stops, and leaves the store to its next writer. To be called before the broker leaves its cluster. */
+  /** Stops, and releases the store for its next writer. Call it before the broker leaves its cluster. */
   async leave(): Promise<void> {
     this.stop();
     await this.#cluster?.release();

@@ -1,6 +1,6 @@
 /**
- * Restores `meta.properties`, which names the node and cluster of a directory. Advice on Kafka's mismatched cluster
- * ids tells people to remove it. With a new identity the node would be a stranger to its cluster and to its own data.
+ * Restores `meta.properties`, which holds the node id and cluster id of a directory. Common advice for Kafka's cluster
+ * id mismatch is to delete this file. With a new identity, the node would match neither its cluster nor its own data.
  */
 
 import { UsageError } from "../core/errors.ts";

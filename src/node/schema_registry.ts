@@ -1,6 +1,6 @@
 /**
- * The schema registry of a node: HTTP serves it, and the broker checks records by it. Its code and its topic are loaded
- * when the first of them needs it.
+ * The schema registry of a node: HTTP serves it, and the broker validates records against it. Its code and its topic
+ * are loaded on first use.
  */
 
 import type { Cluster } from "../client/cluster.ts";
@@ -41,7 +41,7 @@ export class NodeSchemaRegistry {
     return this.#registry;
   }
 
-  /** The same for the broker. */
+  /** The registry as the broker uses it to validate records. */
   async forRecords(): Promise<RegisteredSchemas> {
     const [registry, { registeredSchemas }] = await Promise.all([
       this.open(),

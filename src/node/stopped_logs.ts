@@ -16,7 +16,10 @@ export function openStoppedLogs(platform: Platform, directories: readonly string
   return LogManager.open(logManagerOptions(node, places, new LogReports(silentLogger)));
 }
 
-/** Moves the high watermark behind an append: there are no other replicas. Throws `DiskError` when it was refused. */
+/**
+ * Advances the high watermark past an append, because there are no other replicas. Throws `DiskError` if the append was
+ * rejected.
+ */
 export function commitAppend(log: PartitionLog, result: AppendResult): void {
   if (result.error !== null) {
     throw new DiskError("io", log.directory, `append to ${log.name}: ${result.message}`);

@@ -122,11 +122,9 @@ export function checkCommitted(
 export function checkTruncation(endOffset: Offset, { found, path }: CommitMark): void {
   if (found === null || endOffset >= found.offset) return;
   throw new UsageError(
-    `the active controller lacks the committed metadata offsets ${endOffset} to ${
-      found.offset - 1
-    }, which this ` +
-      'node has: stop all nodes and run "sluice cluster recover" on the directory of this one, or, to give up ' +
-      `its metadata, delete ${path}`,
+    `the active controller is missing the committed metadata offsets ${endOffset} to ${found.offset - 1}, ` +
+      `which this node has. Stop all nodes and run "sluice cluster recover" on this node's directory, or ` +
+      `delete ${path} to abandon its metadata`,
   );
 }
 

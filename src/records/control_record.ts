@@ -24,7 +24,7 @@ export interface ControlRecordKey {
 /** Reads the key of a control record; throws {@link DecodeError} when it is none. */
 export function readControlKey(key: Uint8Array | null): ControlRecordKey {
   if (key === null || key.length < 4) {
-    throw new DecodeError("read control record: its key has less than 4 bytes");
+    throw new DecodeError("read control record: its key is shorter than 4 bytes");
   }
   const reader = new ByteReader(key);
   const version = reader.readInt16();

@@ -53,7 +53,7 @@ export function keyAndValue(
 /** The compressed messages that a wrapper holds. Throws {@link DecodeError} when it holds none. */
 export function wrappedMessages(wrapper: Uint8Array): Uint8Array {
   const { value } = keyAndValue(wrapper);
-  if (value === null) throw new DecodeError("read messages: their wrapper has no value");
+  if (value === null) throw new DecodeError("read messages: the compressed wrapper message has a null value");
   const isLz4 = (wrapper[ATTRIBUTES_AT]! & COMPRESSION_MASK) === LZ4;
   return isLz4 && wrapper[MAGIC_AT] === 0 ? withLz4Checksum(value) : value;
 }

@@ -47,7 +47,8 @@ export interface Use<Found> {
 
 /** Why data stay bytes although they could be decoded. */
 export function mayBeNumbers(name: SchemaName): string {
-  return `schema ${name} is not registered for this topic, and these bytes may be plain numbers`;
+  return `schema ${name} is not registered for this topic, so these bytes may be a plain number rather ` +
+    "than a schema id";
 }
 
 /** How long a schema is remembered that no record has, in milliseconds. */

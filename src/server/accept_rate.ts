@@ -29,7 +29,7 @@ export class AcceptRate {
     return Math.max(this.#record(null, limits.broker, nowMs), this.#record(listener, limits.listener, nowMs));
   }
 
-  /** Uncounts a connection that is not served after all. */
+  /** Reverts {@link take} for a connection that is not served after all. */
   giveBack(listener: string, nowMs: number): void {
     const limits = this.#limits(listener);
     if (limits.broker !== Infinity) this.#rates.get(null)?.record(-1, nowMs);

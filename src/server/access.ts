@@ -20,7 +20,7 @@ export interface Asker {
   readonly connection: Client;
 }
 
-/** What responses say of a resource when the client did not ask which operations it may do (KIP-430). */
+/** The value of the authorized operations field when the client did not request it (KIP-430). */
 export const OPERATIONS_NOT_ASKED = -2147483648;
 const MAX_REFUSALS_PER_SECOND = 10;
 const NO_BASIS: readonly unknown[] = [];
@@ -58,7 +58,7 @@ export class Access {
     return this.#authorizer !== null;
   }
 
-  /** Takes the rules of a metadata image. */
+  /** Applies the ACLs of a metadata image. */
   useAcls(acls: AclMap): void {
     this.#authorizer?.useAcls(acls);
   }
@@ -77,7 +77,7 @@ export class Access {
     return false;
   }
 
-  /** Like {@link allows}, but logs nothing: for names that are only hidden, and where another right is enough. */
+  /** Like {@link allows}, but logs nothing. Use it to filter names, and when another permission is also sufficient. */
   has({ connection }: Asker, right: Right, name = CLUSTER_NAME): boolean {
     return this.#authorizer === null || connection.principal === NODE ||
       this.#authorizer.allows(connection, right, name);

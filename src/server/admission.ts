@@ -9,7 +9,7 @@ import { canonicalHost } from "../security/acl/hosts.ts";
 
 /** How many connections above the limits are reserved for brokers. */
 const RESERVED_FOR_BROKERS = 64;
-/** How long such a connection may take until its first request, in milliseconds. */
+/** The timeout for the first request of such a connection, in milliseconds. */
 export const FIRST_REQUEST_TIMEOUT_MS = 2_000;
 
 /** The current limits. */

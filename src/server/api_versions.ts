@@ -22,7 +22,7 @@ export interface SupportedFeature {
 /** The features that ApiVersions reports beside the APIs. */
 export interface Features {
   readonly supported: readonly SupportedFeature[];
-  /** The cluster's finalized levels by feature name; those at level 0 are left out of answers. */
+  /** The cluster's finalized levels by feature name; those at level 0 are omitted from responses. */
   readonly finalized: ReadonlyMap<string, number>;
   /** The metadata offset of the finalized levels; -1 when unknown. */
   readonly finalizedEpoch: number;
@@ -34,7 +34,7 @@ const OWN_CLIENT = "sluice";
 /** What KIP-511 allows as a client's software name and version. */
 const SOFTWARE_NAME = /^[a-zA-Z0-9](?:[a-zA-Z0-9\-.]*[a-zA-Z0-9])?$/;
 
-/** The node that answers. A client can name the node that it expects (from v5), and gets an error from others. */
+/** The responding node. From v5 a client can specify the node that it expects, and other nodes return an error. */
 export interface ServedBy {
   readonly clusterId: string;
   readonly nodeId: number;

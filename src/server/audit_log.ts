@@ -32,7 +32,7 @@ function done<T extends Item>(items: readonly T[], nameOf: (item: T, index: numb
   );
 }
 
-/** Positions in partitions, by topic. */
+/** Formats the changed offsets of partitions, by topic. */
 const partitions: Changed = (_, { topics }) =>
   topics.flatMap(({ name, partitions }: { readonly name: string; readonly partitions: readonly Item[] }) =>
     done(partitions, (one) => `${name}-${(one as Item & { partitionIndex: number }).partitionIndex}`)
@@ -96,7 +96,7 @@ const changes: Readonly<Record<number, Changed>> = {
 };
 
 const MAX_LINES_PER_SECOND = 20;
-/** The names of a line beyond this number are only counted. */
+/** The maximum number of names in a line; further names are only counted. */
 const MAX_NAMES = 10;
 const MAX_NAME_LENGTH = 200;
 

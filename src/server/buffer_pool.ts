@@ -19,7 +19,7 @@ export class BufferPool {
   readonly #buffers: Uint8Array<ArrayBuffer>[] = [];
   readonly #writers: ByteWriter[] = [];
   #writerBytes = 0;
-  /** How many of each were free at any time since the last {@link trim}: nobody needed them. */
+  /** The minimum number of free buffers and writers since the last {@link trim}; that many were not needed. */
   #unneededBuffers = 0;
   #unneededWriters = 0;
 
@@ -31,13 +31,13 @@ export class BufferPool {
       this.#unneededBuffers = Math.min(this.#unneededBuffers, this.#buffers.length);
       return buffer!;
     }
-    // Zeros are not needed, and would touch all memory of a buffer of which little may be used.
+    // Skip zeroing: it would touch every page of a buffer that may be mostly unused.
     return new Uint8Array(Buffer.allocUnsafeSlow(Math.max(size, 2 ** Math.ceil(Math.log2(size)))).buffer);
   }
 
   /**
-   * Returns a buffer to the pool. When the pool is full, the memory is freed at once: until the garbage collector does
-   * it, there would be many megabytes too much.
+   * Returns a buffer to the pool. If the pool is full, the memory is freed immediately, because waiting for the garbage
+   * collector would waste many megabytes.
    */
   releaseBuffer(buffer: Uint8Array<ArrayBuffer>): void {
     if (buffer.length > KEPT_BYTES) return void buffer.buffer.transfer(0);
@@ -61,7 +61,7 @@ export class BufferPool {
     this.#writerBytes += capacity;
   }
 
-  /** Frees what nobody needed since the last call. */
+  /** Frees the buffers and writers that were not needed since the last call. */
   trim(): void {
     for (const buffer of this.#buffers.splice(0, this.#unneededBuffers)) buffer.buffer.transfer(0);
     for (const { capacity } of this.#writers.splice(0, this.#unneededWriters)) this.#writerBytes -= capacity;

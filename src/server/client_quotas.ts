@@ -63,7 +63,7 @@ export class ClientQuotas {
     for (const meters of [this.produced, this.consumed, this.requestTime]) meters.useQuotas(entities);
   }
 
-  /** The most bytes of records in one fetch response. */
+  /** The maximum bytes of records in one fetch response. */
   maxFetchBytes(context: RequestContext): number {
     return this.consumed.isActive ? Math.max(1, this.consumed.most(clientOf(context))) : Infinity;
   }
@@ -97,7 +97,7 @@ export class ClientQuotas {
     return result instanceof Promise ? result.then(settle) : settle(result);
   }
 
-  /** Counts a request and its answer against the quotas, and mutes the connection if one is exceeded. */
+  /** Counts a request and its response against the quotas, and mutes the connection if one is exceeded. */
   #settle({ api, context, sentBytes, busyMs }: Done, body: unknown): unknown {
     const nowMs = this.#clock.monotonicMs();
     const client = clientOf(context);

@@ -6,10 +6,10 @@ import type { Access, Asker } from "./access.ts";
 
 type Operation = "DESCRIBE_CONFIGS" | "ALTER_CONFIGS";
 
-/** Why a client may not do it. */
+/** The authorization error. */
 interface ConfigsError {
   readonly errorCode: number;
-  /** In Kafka's words, which scripts look for. */
+  /** Kafka's exact message, which scripts match. */
   readonly errorMessage: string;
 }
 

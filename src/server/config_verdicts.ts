@@ -1,4 +1,6 @@
-/** Answers a request to alter configs of which this node decides some resources, and the controller the others. */
+/**
+ * Handles a request to alter configs in which this node decides some resources and the controller decides the others.
+ */
 
 import type { alterConfigs, AlterConfigsResponse } from "../protocol/messages/33_alter_configs.ts";
 import type { incrementalAlterConfigs } from "../protocol/messages/44_incremental_alter_configs.ts";
@@ -10,7 +12,7 @@ export type AlterRequest =
 export type AlterAnswer = AlterConfigsResponse;
 export type AlteredResource = AlterRequest["resources"][number];
 
-/** The answer for one resource. */
+/** The result for one resource. */
 export type Verdict = Pick<AlterAnswer["responses"][number], "errorCode" | "errorMessage">;
 
 /** Combines the verdicts with the answers of `ask` for all other resources, in the order of the request. */

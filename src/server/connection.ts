@@ -1,6 +1,6 @@
 /**
  * One client connection, in the order in which a request passes through it: {@link RequestReader} reads the frames,
- * this class decides when each request may start and calls its handler, and {@link ResponseQueue} writes the answers
+ * this class decides when each request may start and calls its handler, and {@link ResponseQueue} writes the responses
  * in the order of the requests. At most `maxInFlight` requests are in progress. Beyond that nothing is read, so a slow
  * client delays only itself.
  */
@@ -25,7 +25,7 @@ import { FREE_REQUEST_BYTES } from "./request_memory.ts";
 import { type FrameHandler, type ReaderTools, RequestReader } from "./request_reader.ts";
 import { type PendingResponse, ResponseQueue, type ResponseTools } from "./response_queue.ts";
 
-/** How many requests may be in progress while the client does not read the answers it already has. */
+/** How many requests may be in progress while the client has unread responses. */
 const MAX_IN_FLIGHT_UNREAD = 4;
 /** How long a connection that should close waits for a login in progress, in milliseconds. */
 const LOGIN_GRACE_MS = 500;
@@ -36,21 +36,21 @@ type Obstacle =
   | "answers"
   /** A quota is exceeded. */
   | "quota"
-  /** The handler of the previous request still reads its bytes. */
+  /** The handler of the previous request is still reading the receive buffer. */
   | "reading"
-  /** It must see the effects of the requests before it. */
+  /** The request must wait to see the effects of earlier requests. */
   | "order"
-  /** Other clients log in first. */
+  /** Other clients are ahead in the login queue. */
   | "login"
-  /** This turn of the event loop has no time for it. */
+  /** The time budget of this event loop turn is used up. */
   | "turn";
 
 /** The services that all connections of a listener share. */
 export interface ConnectionShared extends ReaderTools, ResponseTools, FailureTools {
   readonly registry: Registry;
-  /** The login of the listener; null when it needs none. */
+  /** The authentication of the listener; null if it requires none. */
   readonly login: ListenerLogin | null;
-  /** Names clients by their certificates; null when certificates do not decide it. */
+  /** Maps client certificates to principals; null if certificates do not authenticate. */
   readonly name?: NameCertificate | null;
   /** Limits how many clients log in or leave in one turn of the event loop; no limit without it. */
   readonly newcomers?: TurnGate;
@@ -68,7 +68,7 @@ export interface ConnectionShared extends ReaderTools, ResponseTools, FailureToo
 export interface ConnectionIdentity {
   readonly id: number;
   readonly listener: string;
-  /** Decides by the first request whether the client may stay. By default every client may. */
+  /** Decides from the first request whether the connection is admitted. By default every connection is. */
   readonly mayStay?: (firstFrame: ByteReader) => boolean;
 }
 
@@ -81,7 +81,7 @@ export class ServerConnection implements ConnectionInfo, FrameHandler {
   principal: Principal;
   readonly gate: LoginGate | null;
   closed = false;
-  /** Whether it closes as soon as the requests already received are answered. */
+  /** Whether the connection closes once the requests already received have their responses. */
   isDraining = false;
   readonly #stream: Connection;
   readonly #shared: ConnectionShared;
@@ -94,7 +94,7 @@ export class ServerConnection implements ConnectionInfo, FrameHandler {
   #awaitedKey = -1;
   /** Why the reader waits; null while it does not. */
   #obstacle: Obstacle | null = null;
-  /** The permission that the next request has got, if it had to wait for one. */
+  /** The permission granted to the next request after it had to wait. */
   #granted: "login" | "turn" | null = null;
   /** Whether the client has yet to log in. */
   #isLoggingIn: boolean;
@@ -102,11 +102,13 @@ export class ServerConnection implements ConnectionInfo, FrameHandler {
   #isKnown = false;
   /** Whether to close as soon as the client has logged in. */
   #closesAfterLogin = false;
-  /** How many users the bytes of the request at the front have, and whether to drop it when there are none left. */
+  /**
+   * The number of readers of the current request's bytes, and whether to drop the request when the last one is done.
+   */
   #requestReaders = 0;
   #isDropLate = false;
   #onRoom: (() => void) | undefined;
-  /** The pause that a quota demands; undefined when there is none. */
+  /** The throttle that a quota imposes; undefined when there is none. */
   #muted: { readonly untilMs: number; readonly timer: Timer } | undefined;
   readonly #closeTasks = new Set<() => void>();
   #mayStay: ((frame: ByteReader) => boolean) | undefined;
@@ -152,8 +154,8 @@ export class ServerConnection implements ConnectionInfo, FrameHandler {
   }
 
   /**
-   * Starts the requests that have arrived; false when the next one has to wait: {@link room} resolves when it may
-   * start. Finished answers are written, unless more frames follow at once.
+   * Starts the requests that have arrived. Returns false if the next one has to wait; {@link room} then resolves when
+   * it may start. Writes finished responses, unless more frames follow immediately.
    */
   handleFrames(isLast = true): boolean {
     if (this.#isDropLate && !this.closed) {
@@ -161,7 +163,7 @@ export class ServerConnection implements ConnectionInfo, FrameHandler {
       this.#isDropLate = false;
       this.#reader.dropFrame();
     }
-    // One turn is for all that a client has sent.
+    // One turn covers all requests that a client has sent.
     let hasTurn = this.#shared.fairTurns === undefined || this.#shared.fairTurns === null;
     while (!this.closed && !this.isDraining) {
       if (this.#responses.size >= this.#maxInFlight) return this.#waitFor("answers");
@@ -267,9 +269,9 @@ export class ServerConnection implements ConnectionInfo, FrameHandler {
   }
 
   /**
-   * Logs that a handler failed; false when that has to end the connection. A client that sent an invalid request or
-   * failed to log in is disconnected, as by Kafka. While the server stops, errors close the connection, too: the client
-   * then tries another broker, but an error code would be final.
+   * Logs that a handler failed, and returns false if the connection must close. As in Kafka, a client that sent an
+   * invalid request or failed to log in is disconnected. While the server is stopping, errors close the connection too:
+   * the client then tries another broker, whereas an error code would be final.
    */
   survives(error: unknown, api: Api): boolean {
     if (error instanceof DecodeError || this.isDraining || this.gate?.isUnderWay === true) return false;
@@ -302,7 +304,7 @@ export class ServerConnection implements ConnectionInfo, FrameHandler {
     this.#onRoom = undefined;
   }
 
-  /** Answers were sent or dropped. */
+  /** Called when responses were sent or dropped. */
   onAnswered(): void {
     if (this.#responses.size < this.#maxInFlight) this.#end("answers");
   }
@@ -344,8 +346,8 @@ export class ServerConnection implements ConnectionInfo, FrameHandler {
   }
 
   /**
-   * Closes once all received requests are answered. A login in progress may finish first: kafkajs takes a connection
-   * that closes during the login for a wrong password, and gives up for good.
+   * Closes once all received requests have their responses. A login in progress may finish first, because kafkajs
+   * treats a close during the login as a wrong password and never retries.
    */
   drain(): void {
     if (this.gate?.isUnderWay === true && !this.#closesAfterLogin) {
@@ -386,7 +388,7 @@ export class ServerConnection implements ConnectionInfo, FrameHandler {
     return this.#responses.size === 0;
   }
 
-  /** Whether an answer is partly sent, because the client has not taken all of it. */
+  /** Whether a response is partly sent, because the client has not read all of it. */
   get isWriting(): boolean {
     return this.#responses.isWriting;
   }

@@ -28,7 +28,7 @@ export class ConnectionQuota {
     this.#logger = tools.logger;
   }
 
-  /** Applies the quotas of a metadata image. Those of host names follow once their addresses are known. */
+  /** Applies the quotas of a metadata image. Quotas for host names apply once the names are resolved. */
   useQuotas(quotas: QuotaMap): void {
     this.#quotas = quotas;
     this.#setLimits(quotas);

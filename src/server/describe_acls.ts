@@ -1,4 +1,4 @@
-/** The answers of DescribeAcls, the same on brokers and controllers. */
+/** Builds DescribeAcls responses, for both brokers and controllers. */
 
 import type { PlainSteps } from "../core/steps.ts";
 import { ErrorCode } from "../protocol/error_codes.ts";
@@ -10,7 +10,7 @@ import type { AclMap } from "../security/acl/authorizer.ts";
 import { type AclFilter, matchesFilter, unknownInFilter } from "../security/acl/filter.ts";
 import type { Access } from "./access.ts";
 
-/** The answer of the ACL APIs when there is no authorizer. */
+/** The response of the ACL APIs when there is no authorizer. */
 export const NO_AUTHORIZER = {
   errorCode: ErrorCode.SECURITY_DISABLED,
   errorMessage: "No Authorizer is configured.",

@@ -1,6 +1,6 @@
 /**
- * The answers of DescribeConfigs (32), the same on brokers and controllers: every config of a resource with its
- * value, source, type, synonyms and documentation.
+ * Builds DescribeConfigs (32) responses, for both brokers and controllers: every config of a resource with its value,
+ * source, type, synonyms and documentation.
  */
 
 import type { BrokerConfig } from "../config/broker_config.ts";
@@ -48,7 +48,7 @@ export interface ConfigSource {
 /** The client, and the version of its request. */
 export type DescribeAsker = Asker & { readonly apiVersion: number };
 
-/** The answer for each requested resource. */
+/** The result for each requested resource. */
 export function* describeConfigsOf(
   source: ConfigSource,
   request: DescribeConfigsRequest,
@@ -60,7 +60,7 @@ export function* describeConfigsOf(
 
 function describer(source: ConfigSource, request: DescribeConfigsRequest, asker: DescribeAsker) {
   const { apiVersion } = asker;
-  /** All topics without configs of their own have the same ones, and most topics are such. */
+  /** Most topics have no config overrides, so they share one description. */
   const shared = new Map<string, Result["configs"]>();
   return (resource: Resource): Result => {
     const { resourceType, resourceName, configurationKeys } = resource;
@@ -89,7 +89,7 @@ function describeRow(
   request: DescribeConfigsRequest & { readonly apiVersion: number },
 ): Result["configs"][number] {
   const hasRoom = isFlexible(describeConfigs.response, request.apiVersion);
-  /** Early versions of the API have short strings; a longer value, from a file or an older node, is left out. */
+  /** Early API versions limit the string length, so a longer value, from a file or an older node, is omitted. */
   const shown = (value: string | null) => value === null || hasRoom || fitsString(value) ? value : null;
   return {
     name: row.name,

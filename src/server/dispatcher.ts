@@ -23,8 +23,8 @@ import {
 } from "./registry.ts";
 
 /**
- * Stands for the version of a bare SASL token: after version 0 of SaslHandshake (KIP-43), clients send tokens without a
- * request around them. The answer is a bare token, too.
+ * The pseudo-version of a raw SASL token. After SaslHandshake v0 (KIP-43), clients send tokens without a request
+ * header, and the response is a raw token too.
  */
 export const WITHOUT_HEADER = -1;
 
@@ -49,8 +49,8 @@ export interface Origin {
 }
 
 /**
- * Decodes the request in `reader` and calls its handler. Throws `DecodeError` when this server cannot answer the
- * bytes, which closes the connection, as in Kafka.
+ * Decodes the request in `reader` and calls its handler. Throws `DecodeError` when this server cannot handle the
+ * request, which closes the connection, as in Kafka.
  */
 export function dispatch(
   registry: Registry,
@@ -93,13 +93,13 @@ function* decodeAndCall(reader: ByteReader, called: Called): Steps<unknown> {
   return context.connection.closed ? NO_RESPONSE : callHandler(body, called);
 }
 
-/** The handler's answer; when it fails, an error code in the API's own response, as in Kafka. */
+/** Calls the handler. If it fails, returns an error code in the API's own response, as Kafka does. */
 function callHandler(body: unknown, called: Called): unknown {
   const { handler: { api, handle, overlap }, context, loop } = called;
   try {
     let result = handle(body, context);
     if (isSteps(result)) {
-      // The next request may start when the steps are over; what remains is only waiting.
+      // The next request may start once the steps are done; after that the handler only waits.
       result = overlap === "same"
         ? runWithRequest(result, called)
         : runSteps(result, { loop, what: api.name });
@@ -117,7 +117,7 @@ function runWithRequest(steps: Steps<unknown>, { handler, context: { connection 
   return runSteps(steps, { loop, what: handler.api.name, hold: () => connection.keepRequest?.() });
 }
 
-/** The answer when a handler fails: an error code. Throws the error again where it has to end the connection. */
+/** The error response for a failed handler. Rethrows the error if it must close the connection. */
 function answerFault(error: unknown, api: Api, body: unknown, { connection }: RequestContext): unknown {
   const expectsNone = api.key === produce.key && (body as ProduceRequest).acks === 0;
   if (expectsNone || !connection.survives(error, api)) throw error;
@@ -127,9 +127,7 @@ function answerFault(error: unknown, api: Api, body: unknown, { connection }: Re
   return refusalOf(api, body as Decoded<Message>, { errorCode, errorMessage: null });
 }
 
-/**
- * An unknown version of ApiVersions gets an answer of version 0 with the known versions (KIP-511). Other APIs throw.
- */
+/** An unsupported version of ApiVersions gets a v0 response with the supported versions (KIP-511). Other APIs throw. */
 function refuseVersion(handler: Handler, apiVersion: number, correlationId: number): Dispatched {
   if (handler.api.key !== apiVersions.key) {
     throw new DecodeError(
@@ -164,7 +162,7 @@ export function encodeResponse(
   writer.setInt32(start, writer.length - startLength - 4);
 }
 
-/** The same in steps, for long responses. The writer must be empty. */
+/** Like {@link encodeResponse}, in steps, for long responses. The writer must be empty. */
 export function* encodeLongResponse(
   writer: ByteWriter,
   dispatched: Omit<Dispatched, "result">,

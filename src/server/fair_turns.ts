@@ -1,8 +1,8 @@
 /**
  * Shares the event loop between connections. A turn of the loop serves all connections that have sent requests, until
  * it takes too long; the rest wait for the next turns, in their order. So hundreds of requests for megabytes do not
- * delay one small request. Small requests of clients that have read their answers go first. Large requests, new clients
- * and slow readers go after them, but each turn serves at least one, because the first ones may never stop asking.
+ * delay one small request. Small requests of clients that have read their responses go first. Large requests, new
+ * clients and slow readers go after them, but each turn serves at least one of them, so that they cannot starve.
  */
 
 import { Deque } from "../core/deque.ts";
@@ -12,15 +12,15 @@ import type { Clock, Timers } from "../platform/platform.ts";
 const MAX_TURN_MS = 12;
 /** The shortest time between two checks whether the turn has ended, in milliseconds, because checks cost time. */
 const CHECK_INTERVAL_MS = 3;
-/** Every turn serves so many connections, however long that takes. */
+/** The minimum number of connections served per turn, however long that takes. */
 const MIN_CONNECTIONS_PER_TURN = 8;
-/** The next turns serve this fraction of the connections that a long turn had time for: one in so many. */
+/** After a long turn, the next turns serve its number of connections divided by this. */
 const TURN_FRACTION = 4;
 
 export class FairTurns {
   readonly #parts: { readonly clock: Clock; readonly timers: Pick<Timers, "yield"> };
   readonly #waiting = new Deque<() => void>();
-  /** Those with small requests of clients that have read all their answers. */
+  /** The high-priority queue: small requests from clients that have read all their responses. */
   readonly #first = new Deque<() => void>();
   /** When the turn began, and how many connections it has served. */
   #startMs = -Infinity;
@@ -33,8 +33,8 @@ export class FairTurns {
   }
 
   /**
-   * Whether a connection may be served at `nowMs`; if not, `wake` is called later. `isFirst` for a small
-   * request of a client that has been answered before and has read all its answers.
+   * Whether a connection may be served at `nowMs`; if not, `wake` is called later. `isFirst` marks a small request from
+   * a client that has had responses before and has read them all.
    */
   mayServe(nowMs: number, isFirst: boolean, wake: () => void): boolean {
     if (!this.#isCounting) {

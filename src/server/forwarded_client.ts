@@ -73,7 +73,7 @@ export class ForwardedConnection implements ConnectionInfo {
   survives(error: unknown, api: Api): boolean {
     return this.#carrier.survives(error, api);
   }
-  /** The client's broker does this. */
+  /** The broker that forwarded the request throttles the client. */
   mute(): void {}
   onClose(task: () => void): () => void {
     return this.#carrier.onClose(task);

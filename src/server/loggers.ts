@@ -1,6 +1,6 @@
 /**
  * Lets Kafka's tools see and change the log level of a node (resource type BROKER_LOGGER, KIP-412). There is one
- * logger, `root`. A changed level is in force until the process ends.
+ * logger, `root`. A changed level lasts until the process exits.
  */
 
 import { AlterOperation, hasRepeatedKeys } from "../config/alter.ts";
@@ -37,7 +37,7 @@ export function loggerRows({ threshold }: Logger): ConfigRow[] {
 
 type Change = IncrementalAlterConfigsRequest["resources"][number]["configs"][number];
 
-/** The answer for a resource of a request to alter configs; null when the resource is not a logger. */
+/** The result for one resource of a request to alter configs; null if the resource is not a logger. */
 export function loggersVerdict(
   node: { readonly nodeId: number; readonly logger: Logger; readonly access: Access },
   resource: AlteredResource,

@@ -36,7 +36,10 @@ import type { ServerStats } from "./stats.ts";
 export interface ListenerLogin extends LoginRules {
   /** The largest request before the login is complete, in bytes (`sasl.server.max.receive.size`). */
   readonly maxTokenBytes: number;
-  /** The delay of a refusal, against guessing of passwords (`connection.failed.authentication.delay.ms`). */
+  /**
+   * The delay of the response to a failed login, to slow down password guessing
+   * (`connection.failed.authentication.delay.ms`).
+   */
   readonly refusalDelayMs: number;
   begin(mechanism: string): SaslExchange;
 }
@@ -46,7 +49,7 @@ export interface GateTools {
   readonly clock: Clock;
   readonly timers: Timers;
   readonly stats: ServerStats;
-  /** The log of failed logins, which is limited in its rate. */
+  /** The rate-limited log of failed logins. */
   readonly refusals: BoundedLog;
 }
 
@@ -86,7 +89,7 @@ export class LoginGate {
     const apiKey = frame.readInt16();
     frame.position = position;
     const isLogin = apiKey === saslHandshake.key || apiKey === saslAuthenticate.key;
-    // The usual case comes first: the client has logged in, and its session does not end.
+    // Fast path: the client has logged in, and its session does not expire.
     if (isLogin || (phase === "open" && endsMs === null)) return dispatch(registry, frame, origin);
     const nowMs = origin.receivedMs;
     if (phase !== "greeting" || apiKey !== apiVersions.key) {
@@ -135,7 +138,7 @@ export class LoginGate {
     return UNASKED;
   }
 
-  /** A bare token (after SaslHandshake v0): the answer is a bare token, or none. */
+  /** Handles a raw token (after SaslHandshake v0). The response is a raw token, or nothing. */
   #takeBare(registry: Registry, frame: ByteReader): Dispatched {
     const handler = registry.get(saslAuthenticate.key)!;
     const token = new Uint8Array(frame.readView(frame.remaining));
@@ -177,11 +180,11 @@ export class LoginGate {
     return effect;
   }
 
-  /** Closes the connection after the answer, which is delayed. */
+  /** Delays the response, and then closes the connection. */
   async #leave<Answer>(answer: Answer, reason: string): Promise<Answer> {
     this.#tools.stats.loginsRefused++;
     this.#report(reason);
-    // First the connection must take note of this request: it closes at once when none is in progress.
+    // Let the connection register this request first, because it closes immediately if no request is in progress.
     await Promise.resolve();
     this.#connection.drain();
     await this.#tools.timers.sleep(this.#listener.refusalDelayMs);

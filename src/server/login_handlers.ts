@@ -11,7 +11,7 @@ import {
 } from "../protocol/messages/36_sasl_authenticate.ts";
 import { type Handler, handler } from "./registry.ts";
 
-/** The answer to an unexpected token. */
+/** The response to an unexpected token. */
 export const UNASKED: SaslAuthenticateResponse = {
   errorCode: ErrorCode.ILLEGAL_SASL_STATE,
   errorMessage: "SaslAuthenticate request received after successful authentication",

@@ -14,13 +14,15 @@ import { BufferPool } from "./buffer_pool.ts";
 const INITIAL_BYTES = 4096;
 /** The largest size that a connection keeps between frames, in bytes. */
 const NORMAL_BYTES = 64 * 1024;
-/** The size while a client sends faster than the buffer is emptied, in bytes: fewer, larger reads. */
+/** The size while a client sends faster than the buffer is emptied, in bytes. It allows fewer, larger reads. */
 const BUSY_BYTES = 512 * 1024;
-/** A frame up to this size gets its whole buffer at once; a larger one when half as many of its bytes are there. */
+/**
+ * A frame up to this size gets its whole buffer at once; a larger frame gets it once half this many bytes have arrived.
+ */
 const TRUSTED_BYTES = 1024 * 1024 + 64 * 1024;
 /** Chunks up to this size, in bytes, are copied, which costs less than using them in place. */
 export const COPIED_BYTES = 2048;
-/** Overwrites handled requests in tests. As a length it is negative, and as text it is not valid UTF-8. */
+/** The byte that overwrites handled requests in tests. It is negative as a length, and invalid as UTF-8. */
 const OVERWRITTEN = 0xdb;
 const EMPTY = new Uint8Array(0);
 /** API key, version and correlation id: nothing shorter can be a request. */
@@ -79,9 +81,9 @@ export class ReceiveBuffer {
   }
 
   /**
-   * Copies the rest of a chunk, which is the start of a frame, into the reusable buffer, because chunks are large.
-   * With `isHeldBack` the rest of the frame is not read yet and needs no room. Returns true when the chunk itself
-   * becomes the reusable buffer, because most of it is left.
+   * Copies the rest of a chunk, which is the start of a frame, into the reusable buffer, so that the large chunk can be
+   * freed. With `isHeldBack`, the rest of the frame is not read yet and needs no space. Returns true if the chunk
+   * itself becomes the reusable buffer, because most of it is unread.
    */
   leaveChunk(isHeldBack = false): boolean {
     if (this.#own === null) return false;
@@ -118,8 +120,8 @@ export class ReceiveBuffer {
   }
 
   /**
-   * Whether the next frame is whole; then {@link frame} is at its content. Throws `DecodeError` for a length that
-   * cannot be right.
+   * Whether the next frame is complete; if so, {@link frame} points to its content. Throws `DecodeError` for an invalid
+   * length.
    */
   nextFrame(): boolean {
     if (this.#to - this.#from < 4) return false;
@@ -164,7 +166,7 @@ export class ReceiveBuffer {
     if (this.#own === null && this.bytes.length > BufferPool.keptBytes) this.#free();
   }
 
-  /** Returns the buffer of a very large request at once: the client may send nothing for a long time. */
+  /** Releases the buffer of a very large request immediately, because the client may then be idle for a long time. */
   #free(): void {
     this.#pool.releaseBuffer(this.bytes);
     this.bytes = EMPTY;
@@ -221,7 +223,7 @@ export class ReceiveBuffer {
   }
 }
 
-/** Tells which other protocol the client speaks, if the first four bytes show it; otherwise an empty text. */
+/** Names the other protocol that the client uses, if the first four bytes show it; otherwise an empty string. */
 function otherProtocol(length: number): string {
   // A handshake record of TLS 1.0 to 1.3.
   if (length >> 8 === 0x160301 || length >> 8 === 0x160303) return ": the client uses TLS";

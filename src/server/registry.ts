@@ -27,11 +27,11 @@ export interface ConnectionInfo {
   readonly gate: LoginGate | null;
   /** Whether file data go to the socket directly, without a copy in memory. */
   readonly sendsFiles: boolean;
-  /** The preferred maximum size of an answer; unlimited by default. */
+  /** The preferred maximum size of a response; unlimited by default. */
   readonly answerBytes?: number;
   readonly closed: boolean;
   close(): void;
-  /** Logs that a handler failed; false when that has to end the connection: then the caller throws the error again. */
+  /** Logs that a handler failed. Returns false if the connection must close; the caller then rethrows the error. */
   survives(error: unknown, api: Api): boolean;
   /**
    * Keeps the request's bytes valid, and starts no other request, until the returned function is called. A connection
@@ -39,7 +39,7 @@ export interface ConnectionInfo {
    * method.
    */
   keepRequest?(): () => void;
-  /** Reads no requests for this time; answers are still sent. */
+  /** Reads no requests for this time; responses are still sent. */
   mute(durationMs: number): void;
   /**
    * Calls `task` once when the connection has closed, or at once if it has. Call the returned function to cancel:
@@ -58,7 +58,7 @@ export interface RequestContext {
   readonly receivedMs: number;
 }
 
-/** Returned by a handler when the client expects no answer (Produce with acks=0). */
+/** Returned by a handler when the client expects no response (Produce with acks=0). */
 export const NO_RESPONSE = Symbol("no response");
 
 /** The final result of a handler. */
@@ -103,10 +103,10 @@ export interface Handler {
   readonly handle: (request: any, context: RequestContext) => any;
 }
 
-/** Refuses a whole API for a client; null when it is allowed. */
+/** Denies a whole API to a client; returns null if it is allowed. */
 export type Guard = (context: RequestContext) => RequestError | null;
 
-/** Makes an entry; `versions` defaults to all that are declared. */
+/** Creates an entry; `versions` defaults to all declared versions. */
 export function handler<A extends Api>(
   api: A,
   handle: Handle<A>,

@@ -11,17 +11,17 @@ import type { Clock, Timer, Timers } from "../platform/platform.ts";
 export const FREE_REQUEST_BYTES = 64 * 1024;
 /** The largest ordinary request: a batch of `max.message.bytes` and its envelope. */
 const ORDINARY_BYTES = 1024 * 1024 + 64 * 1024;
-/** The part of the memory for ordinary requests. */
+/** The fraction of the memory for ordinary requests. */
 const ORDINARY_SHARE = 0.25;
 /** How long a client may send nothing in the middle of a request while others wait, in milliseconds. */
 const STALL_TIMEOUT_MS = 3_000;
 const CHECK_INTERVAL_MS = 1_000;
-/** Small requests may overtake large ones: so many bytes count like arriving a millisecond later. */
+/** Small requests may overtake large ones: this many bytes count as arriving one millisecond later. */
 const BYTES_PER_MS = 10 * 1024;
 
 /** The connection that a request comes over. */
 export interface Sender {
-  /** When it last sent something, or when the server last did not read from it, in monotonic milliseconds. */
+  /** When the client last sent data, or when the server last paused reading from it, in monotonic milliseconds. */
   readonly lastActiveMs: number;
   /** Closes the connection, because others wait for the memory of its request. */
   giveUp(heldBytes: number): void;

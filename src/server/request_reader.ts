@@ -12,9 +12,11 @@ import type { ConnectionTimes } from "./connection_times.ts";
 import { COPIED_BYTES, type ReceiveBuffer } from "./receive_buffer.ts";
 import { FREE_REQUEST_BYTES, type MemoryClaim, type RequestMemory, type Sender } from "./request_memory.ts";
 
-/** If at least so many bytes of a frame are missing, they are read directly into their place, where the network can. */
+/**
+ * If at least this many bytes of a frame are missing, they are read directly into place, if the network supports it.
+ */
 const DIRECT_READ_BYTES = 64 * 1024;
-/** The most that is read at once, in bytes: the first use of a megabyte of new memory takes up to some milliseconds. */
+/** The maximum size of one read, in bytes. Touching a megabyte of new memory can take a few milliseconds. */
 const MAX_READ_BYTES = 1024 * 1024;
 
 /** Shared by the readers of all connections. */
@@ -51,13 +53,13 @@ export class RequestReader implements Sender {
   readonly #handler: FrameHandler;
   readonly #tools: ReaderTools;
   readonly #times: ConnectionTimes;
-  /** The last chunk while part of it has to wait, and how much of it was taken. */
+  /** The last chunk, while part of it has to wait, and how much of it was consumed. */
   #chunk: Uint8Array<ArrayBuffer> | null = null;
   #chunkAt = 0;
   /** The memory of the request that is arriving; null for a small one. */
   #claim: MemoryClaim | null = null;
   #whenClaimed: (() => void) | undefined;
-  /** Since when it reads, in monotonic milliseconds; Infinity while the connection makes it wait. */
+  /** When reading started, in monotonic milliseconds; Infinity while the connection has paused the reader. */
   #readsSinceMs = -Infinity;
 
   constructor(
@@ -155,7 +157,7 @@ export class RequestReader implements Sender {
     this.#chunk = null;
     this.#chunkAt = 0;
     const isKept = this.#received.leaveChunk(this.#lacksMemory());
-    // Frees the buffer now: the garbage collector would return it cold, and long after the next one is needed.
+    // Free the buffer now. The garbage collector would free it much later, when it is no longer in the CPU cache.
     if (!isKept && chunk.length > COPIED_BYTES) chunk.buffer.transfer(0);
   }
 

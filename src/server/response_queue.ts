@@ -1,6 +1,6 @@
 /**
- * The answers of one connection. They are written in the order of the requests, whichever handler finishes first. An
- * answer is encoded only when the socket can take it, so a client that does not read needs little memory.
+ * The responses of one connection. They are written in request order, whichever handler finishes first. A response is
+ * encoded only when the socket can take it, so a client that does not read needs little memory.
  */
 
 import type { BoundedLog } from "../core/bounded_log.ts";
@@ -37,7 +37,7 @@ export interface ResponseTools {
   readonly timers: Timers;
   readonly buffers: BufferPool;
   readonly refusals: BoundedLog;
-  /** Limits the memory of answers that clients do not read; unlimited by default. */
+  /** Limits the memory of responses that clients do not read; unlimited by default. */
   readonly unsent?: UnsentAnswers | null;
 }
 
@@ -61,22 +61,22 @@ export class ResponseQueue {
     this.#times = times;
   }
 
-  /** The number of requests without a written answer. */
+  /** The number of requests whose response is not written yet. */
   get size(): number {
     return this.#pending.length;
   }
 
-  /** Whether an answer is partly sent, because the client has not taken all of it. */
+  /** Whether a response is partly sent, because the client has not read all of it. */
   get isWriting(): boolean {
     return this.#writing;
   }
 
-  /** Adds the latest request, with or without its answer. */
+  /** Adds the latest request, with or without its response. */
   add(pending: PendingResponse): void {
     this.#pending.push(pending);
   }
 
-  /** Sets the answer of a request that was added without one, and writes what is ready. */
+  /** Sets the response of a request that was added without one, and writes what is ready. */
   answer(pending: PendingResponse, body: unknown): void {
     if (body === NO_RESPONSE) {
       this.#pending.splice(this.#pending.indexOf(pending), 1);
@@ -92,7 +92,7 @@ export class ResponseQueue {
     else this.flush();
   }
 
-  /** Requests that waited for the same event get their answers one right after the other: one write takes them all. */
+  /** Requests that waited for the same event complete together, so defer the flush and send them in one write. */
   async #flushSoon(): Promise<void> {
     if (this.#isFlushDue) return;
     this.#isFlushDue = true;
@@ -101,7 +101,7 @@ export class ResponseQueue {
     this.flush();
   }
 
-  /** Writes the answers that are next in order. Never throws. */
+  /** Writes the responses that are next in order. Never throws. */
   flush(): void {
     if (this.#writing || this.#connection.closed || this.#pending[0]?.ready !== true) return;
     try {
@@ -111,7 +111,9 @@ export class ResponseQueue {
     }
   }
 
-  /** Writes the answers that are next in order, as far as the socket takes them; {@link #writeRest} continues later. */
+  /**
+   * Writes the responses that are next in order, as far as the socket takes them; {@link #writeRest} continues later.
+   */
   #writeReady(): void {
     while (this.#pending[0]?.ready === true && !this.#connection.closed) {
       if (this.#pending[0].isLong) return void this.#writeLong(this.#pending[0]);
@@ -167,7 +169,7 @@ export class ResponseQueue {
     await this.#writeRest(writer, 1, 0);
   }
 
-  /** Writes what the socket did not take at once, and then the answers that are ready by then. Never rejects. */
+  /** Writes what the socket did not take at once, and then the responses that are ready by then. Never rejects. */
   async #writeRest(writer: ByteWriter, count: number, done: number): Promise<void> {
     this.#writing = true;
     const unsent = this.#tools.unsent?.add(this.#unsentOf(writer));

@@ -1,6 +1,6 @@
 /**
- * Accepts connections on the listeners of a node and enforces their limits. After an error it accepts again with a
- * back-off, and when it stops it answers the requests that it has received.
+ * Accepts connections on the listeners of a node and enforces their limits. After an accept error it retries with a
+ * back-off. When it stops, it completes the requests that it has received.
  */
 
 import { assert } from "../core/assert.ts";
@@ -61,7 +61,7 @@ export interface ServeOptions {
   readonly login?: ListenerLogin | null;
   /** The principal of its clients without a login; ANONYMOUS unless set. */
   readonly principal?: Principal;
-  /** Names its clients by their certificates; none by default. */
+  /** Maps client certificates to principals; none by default. */
   readonly name?: NameCertificate | null;
 }
 
@@ -144,7 +144,7 @@ export class Server {
     void this.#acceptAll(name, listener, shared);
   }
 
-  /** Closes a listener. Its connections stay open or, if `ends`, close after their answers. */
+  /** Closes a listener. Its connections stay open or, with `ends`, close after their last response. */
   unbind(name: string, { ends }: { readonly ends: boolean }): void {
     this.#listeners.get(name)?.close();
     this.#listeners.delete(name);
@@ -152,7 +152,10 @@ export class Server {
     for (const connection of this.#connections) if (connection.listener === name) connection.drain();
   }
 
-  /** Stops listening, answers the received requests, and closes; connections still open after `graceMs` are cut. */
+  /**
+   * Stops listening, completes the received requests, and closes. Connections still open after `graceMs` are closed by
+   * force.
+   */
   async stop(graceMs: number): Promise<void> {
     this.#stopping = true;
     this.#sweep?.cancel();
@@ -194,7 +197,7 @@ export class Server {
     }
   }
 
-  /** Waits as the accept rate demands, and later clients with it. False when the server stops meanwhile. */
+  /** Waits for the accept rate limit, which also delays later clients. Returns false if the server stops meanwhile. */
   async #waitForRate(name: string, stream: Connection): Promise<boolean> {
     const { limits: { acceptRate }, clock, timers } = this.#options;
     if (acceptRate === undefined || this.#unlimited.has(name)) return true;
@@ -300,7 +303,7 @@ export class Server {
       this.#buffers.trim();
       const oldest = clock.monotonicMs() - maxIdleMs;
       for (const connection of this.#connections) {
-        // A client that does not read its answer is idle. One that waits for an answer is not.
+        // A client that does not read its response is idle. A client that waits for a response is not.
         const isAbsent = connection.idle || connection.isWriting;
         if (isAbsent && connection.lastActiveMs < oldest) connection.close();
       }

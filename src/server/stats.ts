@@ -6,17 +6,17 @@ import { errorVisitorOf, type VisitErrors } from "../protocol/response_errors.ts
 import { lengthCheckOf } from "../protocol/response_length.ts";
 import type { Api } from "../protocol/schema.ts";
 
-/** The moments of a request, in monotonic milliseconds. */
+/** The timestamps of a request, in monotonic milliseconds. */
 export interface RequestTimes {
   /** Its last byte was read. */
   readonly receivedMs: number;
   /** Its handler was called. */
   readonly startedMs: number;
-  /** When the handler returned, with an answer or a promise. */
+  /** When the handler returned, with a response or a promise. */
   readonly handledMs: number;
-  /** When the answer was ready. */
+  /** When the response was ready. */
   readonly readyMs: number;
-  /** When the answer was next to be written. */
+  /** When the response was next to be written. */
   readonly encodedMs: number;
 }
 
@@ -74,7 +74,7 @@ export class ServerStats {
   connectionsOpened = 0;
   connectionsOpen = 0;
   connectionsRefused = 0;
-  /** Connections closed because of what their client sent. */
+  /** Connections closed because of an invalid request. */
   protocolErrors = 0;
   /** Limits the log lines about failed TLS handshakes. */
   readonly refusals = new Repeats();

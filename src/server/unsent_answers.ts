@@ -1,6 +1,6 @@
 /**
- * Limits the memory of answers that clients do not read (`queued.max.response.bytes`): one slow reader needs little,
- * but hundreds need a lot. The less memory is left, the fewer records an answer contains. Above the limit, connections
+ * Limits the memory of responses that clients do not read (`queued.max.response.bytes`): one slow reader needs little,
+ * but hundreds need a lot. The less memory is left, the fewer records a response contains. Above the limit, connections
  * that have read nothing for some seconds are closed; above twice the limit, also those that have waited longest.
  */
 
@@ -9,12 +9,12 @@ import type { Clock, Timer, Timers } from "../platform/platform.ts";
 /** How long a client may read nothing while the limit is exceeded, in milliseconds. */
 const STALL_TIMEOUT_MS = 5_000;
 const CHECK_INTERVAL_MS = 1_000;
-/** Each answer may take this fraction of the remaining memory. */
+/** Each response may use this fraction of the remaining memory. */
 const SHARE_OF_ROOM = 1 / 16;
-/** Every answer may have this size, in bytes. */
+/** The size that every response may have, in bytes. */
 const MIN_ANSWER_BYTES = 64 * 1024;
 
-/** An answer that a client has not read completely. */
+/** A response that a client has not read completely. */
 export interface UnsentAnswer {
   readonly bytes: number;
   readonly sinceMs: number;
@@ -35,12 +35,12 @@ export class UnsentAnswers {
     this.#parts = parts;
   }
 
-  /** The preferred maximum size of the next answer. */
+  /** The preferred maximum size of the next response. */
   get answerBytes(): number {
     return Math.max(MIN_ANSWER_BYTES, (this.#maxBytes - this.#bytes) * SHARE_OF_ROOM);
   }
 
-  /** Adds an answer, which counts until it is removed, and returns it. */
+  /** Adds a response, which counts until it is removed, and returns it. */
   add(answer: UnsentAnswer): UnsentAnswer {
     this.#answers.add(answer);
     this.#bytes += answer.bytes;
@@ -51,7 +51,7 @@ export class UnsentAnswers {
     return answer;
   }
 
-  /** The client has read the answer, or its connection has closed. */
+  /** Called when the client has read the response, or its connection has closed. */
   remove(answer: UnsentAnswer): void {
     if (this.#answers.delete(answer)) this.#bytes -= answer.bytes;
   }

@@ -104,7 +104,7 @@ export function storeChanges(former: readonly KnownStore[], now: readonly KnownS
     }
     const isRenumbered = [...added, ...removed].some(({ family }) => family === store.family);
     return isRenumbered
-      ? `store "${store.name}" may now belong to another operator, which would get its state`
+      ? `store "${store.name}" may now belong to a different operator, which would inherit its state`
       : [];
   });
   // One store that ends beside one that begins is most likely the same with another name.

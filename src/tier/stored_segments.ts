@@ -261,7 +261,10 @@ export class StoredSegments {
     for (const [segment, objects] of segments) {
       if (this.#byKey.has(segment)) continue;
       for (const { key } of Object.values(objects)) {
-        reasons.set(key, "its segment is incomplete, and its records are deleted or have another copy");
+        reasons.set(
+          key,
+          "its segment is incomplete, and its records were deleted or exist in another segment",
+        );
       }
     }
     const stems = new Set([...segments.keys(), ...starts].map(stemOf));
@@ -320,7 +323,7 @@ export class StoredSegments {
   async removeExpired(): Promise<void> {
     for (const [key, { endOffset }] of this.#byKey) {
       if (endOffset > this.start || !this.#parts.rights.mayRemove(key)) continue;
-      const reason = `retention or a request has deleted the records before offset ${this.start}`;
+      const reason = `the records before offset ${this.start} were deleted by retention or by a request`;
       await removeSegment(this.#parts, key, reason);
       this.#byKey.delete(key);
       this.incomplete.delete(key);

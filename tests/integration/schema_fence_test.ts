@@ -102,7 +102,10 @@ Deno.test("cli: keys are read as the user says, and never as the numbers of anot
     await run("produce accounts --format json", `{"keyBase64":"${key}","value":"a"}\n`.repeat(2));
     const guessed = await run("consume accounts --exit --format json");
     assert.doesNotMatch(guessed.stdout, /decodedKey/);
-    assert.match(guessed.stderr, /^[^\n]*may be plain numbers; --key-as names a type\n$/);
+    assert.match(
+      guessed.stderr,
+      /^[^\n]*may be a plain number rather than a schema id; set a type with --key-as\n$/,
+    );
     assert.equal((await run("consume accounts -n 1 --key-as long --format %k")).stdout, "25198593\n");
     assert.equal(
       (await run(`consume accounts -n 1 --key-as ${folder}/long.avsc --format %k`)).stdout,

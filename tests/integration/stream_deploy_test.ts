@@ -258,7 +258,7 @@ Deno.test("a program that fails is seen by doctor and a metric, and the process 
     assert.match(metrics, /^sluice_stream_program_failing\{.*program="unlucky".*\} 1$/m);
     assert.match(
       (await sluice(broker, ["doctor"])).stdout,
-      /wrong +stream program unlucky: it fails: .*no luck/,
+      /wrong +stream program unlucky: it is failing: .*no luck/,
     );
   });
   const [pid] = Deno.readTextFileSync(pidFile).split(" ");

@@ -198,7 +198,7 @@ Deno.test("history: a rebuilt cluster removes the objects of the old one only af
     null,
   );
   await eventually(() => assert.deepEqual(bases(), [30]));
-  await untilLogged(rebuilt.node, "has deleted the records before offset 30");
+  await untilLogged(rebuilt.node, "the records before offset 30 were deleted");
 });
 
 Deno.test("history: a node that joins refuses a store without the cluster's mark, whatever its id", async () => {

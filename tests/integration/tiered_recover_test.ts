@@ -263,7 +263,7 @@ Deno.test("recover: names a committed transaction whose end is lost, and no abor
   ]);
   assert.match(
     stdout,
-    /Transactions may be incomplete: .*\n +committed-0: the transaction of producer \d+ from offset 0 on/,
+    /Transactions may be incomplete: .*\n +committed-0: the transaction of producer \d+ from offset 0 has lost/,
   );
   assert.doesNotMatch(stdout, /aborted-0: the transaction/);
 });

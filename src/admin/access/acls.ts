@@ -189,7 +189,7 @@ export const removeAcls = operation({
       )
     );
     const removed = await client.removeAcls(cluster, filters);
-    if (removed.length === 0) throw new OperationError("missing", "there is no such rule");
+    if (removed.length === 0) throw new OperationError("missing", "no ACL matches");
     return sortedRules(removed);
   },
 });

@@ -18,7 +18,7 @@ export const drainCommand = defineCommand({
   },
   sharedOptions: resultFlags,
   description:
-    message`Moves all replicas and leaders of a broker to others, and waits until that is done. The broker stays in the cluster, but gets no replicas (cordoned.log.dirs) until --cancel.`,
+    message`Moves all replicas and leaders of a broker to others, and waits until that is done. The broker stays in the cluster, but gets no new replicas (cordoned.log.dirs) until you run --cancel.`,
   examples: [
     ["sluice cluster drain 3 --plan", "Show the plan"],
     ["sluice cluster drain 3 --throttle 50MiB", "Drain broker 3 at up to 50 MiB/s"],

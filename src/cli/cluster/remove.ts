@@ -25,8 +25,11 @@ export const removeCommand = defineCommand({
   description:
     message`Removes a node from the cluster permanently: moves its replicas to other brokers, and removes it from the voters and brokers. It can rejoin only with --join or after --cancel. If the node is down, its replicas are copied from other brokers. No records are lost without --yes.`,
   examples: [
-    ["sluice cluster remove 3", "Broker 3 leaves; stop its process afterwards"],
-    ["sluice cluster remove 3 --fewer-replicas", "Shrink a cluster whose partitions are on every broker"],
+    ["sluice cluster remove 3", "Remove broker 3; stop its process afterwards"],
+    [
+      "sluice cluster remove 3 --fewer-replicas",
+      "Shrink a cluster in which every broker has a replica of every partition",
+    ],
     ["sluice cluster remove 3 --yes", "Remove a destroyed node and accept the data loss"],
     ["sluice cluster remove 3 --cancel", "Admit the node again; it starts without replicas"],
   ],

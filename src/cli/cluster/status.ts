@@ -25,7 +25,10 @@ export const statusCommand = defineCommand({
   examples: [
     ["sluice cluster status", "Show the state of the cluster"],
     ["sluice cluster status --watch 2s", "Every two seconds"],
-    ["sluice cluster status -o json | jq .totals.underReplicated", "For a script that waits for zero"],
+    [
+      "sluice cluster status -o json | jq .totals.underReplicated",
+      "Count under-replicated partitions in a script",
+    ],
   ],
   async run(options, context) {
     return await withCluster(options, context, async (cluster) => {

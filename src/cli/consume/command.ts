@@ -47,7 +47,7 @@ const flags = {
   })),
   short: multiple(option("-o", formatOrPlace, {
     description:
-      message`Short for --format; start, end, an offset, -N, s@TIME and e@TIME say where to begin and to stop, as in kcat and rpk.`,
+      message`Short for --format. As in kcat and rpk, it also accepts a position: start, end, an offset, -N, s@TIME (start) or e@TIME (stop).`,
   })),
   nullMarker: withDefault(
     option("--null", string({ metavar: "TEXT" }), {

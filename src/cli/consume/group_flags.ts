@@ -8,7 +8,7 @@ const SESSION_TIMEOUT_MS = 45_000;
 export const groupFlags = {
   group: optional(option("-g", "--group", string({ metavar: "GROUP" }), {
     description:
-      message`Read as a member of this consumer group: begin at its committed offsets, and commit what was printed. --from applies to partitions without a committed offset.`,
+      message`Read as a member of this consumer group: start at its committed offsets, and commit the printed records. --from applies to partitions without a committed offset.`,
   })),
   assignor: withDefault(
     option("--assignor", choice(assignorNames, { metavar: "NAME" }), {
@@ -20,7 +20,7 @@ export const groupFlags = {
   sessionTimeoutMs: withDefault(
     option("--session-timeout", duration, {
       description:
-        message`The session timeout: how long after a crash the other members take over this one's partitions.`,
+        message`The session timeout, after which the other members take over the partitions of this one.`,
     }),
     SESSION_TIMEOUT_MS,
   ),

@@ -72,7 +72,7 @@ const flags = {
   ...producerFlags,
   transaction: toggle(
     "--transaction",
-    message`Write all records in one transaction: consumers of committed records see all of them or none.`,
+    message`Write all records in one transaction, so that read_committed consumers see all of them or none.`,
   ),
   rate: optional(option("--rate", recordRate, {
     description: message`Send at most this many records per second.`,

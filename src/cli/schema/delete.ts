@@ -16,7 +16,7 @@ export const deleteCommand = defineCommand({
     version,
     permanent: toggle(
       "--permanent",
-      message`Also delete the schemas themselves. Records that were written with them cannot be read after that.`,
+      message`Delete the schemas permanently. Records that were written with them can then no longer be decoded.`,
     ),
   },
   sharedOptions: registryFlags,

@@ -17,7 +17,7 @@ export const registerCommand = defineCommand({
     ...schemaFlags,
     normalize: toggle(
       "--normalize",
-      message`Store the schema in normalized form, so that equivalent schemas are the same.`,
+      message`Normalize the schema before it is stored, so that equivalent schemas get the same id.`,
     ),
   },
   sharedOptions: registryFlags,

@@ -36,7 +36,7 @@ export const compatibilityCommand = defineCommand({
     ["sluice schema compatibility orders-value", "The level that applies to a subject"],
     [
       "sluice schema compatibility orders-value --to FULL",
-      "Consumers and producers may be updated in any order",
+      "Allow upgrading consumers and producers in any order",
     ],
     ["sluice schema compatibility --to BACKWARD_TRANSITIVE", "For all subjects without a level of their own"],
   ],

@@ -48,7 +48,7 @@ export const programFlags = {
     message`Start even if stores would lose their state or get the state of another operator. Results may then be wrong.`,
   ),
   commitInterval: optional(option("--commit-interval", duration, {
-    description: message`How often results become visible (default: 100ms).`,
+    description: message`The commit interval: how often results become visible (default: 100ms).`,
   })),
   sessionTimeout: optional(option("--session-timeout", duration, {
     description:
@@ -56,7 +56,7 @@ export const programFlags = {
   })),
   standbyReplicas: optional(option("--standby-replicas", integer({ metavar: "N", min: 0 }), {
     description:
-      message`How many other instances keep a copy of each store, so that they can take its task over at once (default: 0). Give all instances the same number.`,
+      message`The number of standby copies of each store on other instances, for fast failover (default: 0). Use the same number on all instances.`,
   })),
   registry: optional(option("--registry", valueOf("URL", parseUrl), {
     description:

@@ -14,7 +14,7 @@ export const alterCommand = defineCommand({
     name: argument(string({ metavar: "TOPIC" })),
     partitions: optional(option("-p", "--partitions", integer({ metavar: "N", min: 1 }), {
       description:
-        message`The new number of partitions, which can only grow. Keys may then go to other partitions.`,
+        message`The new number of partitions; it can only increase. Keys may then map to different partitions.`,
     })),
     configs: configFlag(message`Set a config, such as retention.ms=7d. May be repeated.`),
     deleteConfigs: multiple(option("-d", "--delete-config", deletedConfig, {

@@ -14,7 +14,10 @@ import { argument, message, multiple, string, toggle } from "../options.ts";
 export const abortCommand = defineCommand({
   options: {
     names: multiple(argument(string({ metavar: "TRANSACTION" }))),
-    hanging: toggle("--hanging", message`Abort everything that "sluice transaction list --hanging" shows.`),
+    hanging: toggle(
+      "--hanging",
+      message`Abort all transactions that "sluice transaction list --hanging" shows.`,
+    ),
   },
   sharedOptions: connectionFlags,
   description:

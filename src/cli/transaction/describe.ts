@@ -23,7 +23,7 @@ export const describeCommand = defineCommand({
   },
   sharedOptions: resultFlags,
   description:
-    message`Shows the last transaction of transactional ids: its state, how long it has been open, and the partitions that it is still open in.`,
+    message`Shows the last transaction of transactional ids: its state, how long it has been open, and the partitions in which it is still open.`,
   examples: [
     ["sluice transaction describe payments-1", "Show the transaction of a producer"],
     ["sluice transaction describe a b -o json", "Two transactions, as JSON"],

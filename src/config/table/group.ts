@@ -20,7 +20,7 @@ export const groupConfigs = {
     { min: -1 },
   ),
   "group.coordinator.cached.buffer.max.bytes": int(
-    "The largest write buffer that a coordinator keeps for reuse.",
+    "The maximum size of a write buffer that a coordinator keeps for reuse.",
     1_048_588,
     { min: 524_288, update: "cluster-wide" },
   ),
@@ -35,7 +35,7 @@ export const groupConfigs = {
     {
       acts: true,
       singleNode: 0,
-      differs: "It is 0 while the cluster has one node, so that a first consumer starts at once.",
+      differs: "Sluice uses 0 on a single-node cluster, so that the first consumer starts immediately.",
     },
   ),
   "group.min.session.timeout.ms": int("The shortest session timeout a classic member may ask for.", 6000, {
@@ -61,32 +61,50 @@ export const groupConfigs = {
     1000,
     { min: 0, update: "cluster-wide", acts: true },
   ),
-  "group.consumer.min.assignment.interval.ms": int("The shortest assignment interval of a group.", 0, {
-    min: 0,
-  }),
-  "group.consumer.max.assignment.interval.ms": int("The longest assignment interval of a group.", 15_000, {
-    min: 0,
-  }),
+  "group.consumer.min.assignment.interval.ms": int(
+    "The shortest assignment interval that a group may set.",
+    0,
+    {
+      min: 0,
+    },
+  ),
+  "group.consumer.max.assignment.interval.ms": int(
+    "The longest assignment interval that a group may set.",
+    15_000,
+    {
+      min: 0,
+    },
+  ),
   "group.consumer.heartbeat.interval.ms": int(
     "The heartbeat interval of consumer group members.",
     5000,
     { min: 1, acts: true },
   ),
-  "group.consumer.min.heartbeat.interval.ms": int("The shortest heartbeat interval of a group.", 5000, {
-    min: 1,
-  }),
-  "group.consumer.max.heartbeat.interval.ms": int("The longest heartbeat interval of a group.", 15_000, {
-    min: 1,
-  }),
+  "group.consumer.min.heartbeat.interval.ms": int(
+    "The shortest heartbeat interval that a group may set.",
+    5000,
+    {
+      min: 1,
+    },
+  ),
+  "group.consumer.max.heartbeat.interval.ms": int(
+    "The longest heartbeat interval that a group may set.",
+    15_000,
+    {
+      min: 1,
+    },
+  ),
   "group.consumer.session.timeout.ms": int(
     "The session timeout of consumer group members.",
     45_000,
     { min: 1, acts: true },
   ),
-  "group.consumer.min.session.timeout.ms": int("The shortest session timeout of a group.", 45_000, {
+  "group.consumer.min.session.timeout.ms": int("The shortest session timeout that a group may set.", 45_000, {
     min: 1,
   }),
-  "group.consumer.max.session.timeout.ms": int("The longest session timeout of a group.", 60_000, { min: 1 }),
+  "group.consumer.max.session.timeout.ms": int("The longest session timeout that a group may set.", 60_000, {
+    min: 1,
+  }),
   "group.consumer.max.size": int("How many members a consumer group may have.", INT_MAX, {
     min: 1,
     acts: true,

@@ -8,7 +8,7 @@ export const logConfigs = {
     rule: noneEmpty,
     acts: true,
     kafkaDefault: "/tmp/kafka-logs",
-    differs: "Kafka's default is a temporary directory, which a restart of the machine empties.",
+    differs: "Kafka's default is a temporary directory, which is emptied when the machine restarts.",
   }),
   "log.dirs": list("The directories that hold the partitions. Default: log.dir.", null, {
     rule: noneEmpty,
@@ -86,7 +86,8 @@ export const logConfigs = {
     { min: 1, acts: true },
   ),
   "log.cleanup.policy": list(
-    "What happens to old segments: delete drops them, compact keeps the last record of each key, an empty list keeps everything.",
+    "The cleanup policy for old segments: delete removes them, compact keeps the last record of each key, " +
+      "and an empty list keeps everything.",
     ["delete"],
     { choices: ["compact", "delete"], update: "cluster-wide", acts: true },
   ),
@@ -143,7 +144,7 @@ export const logConfigs = {
     acts: true,
   }),
   "log.flush.interval.messages": long(
-    "How many records a partition appends before it syncs them to the disk; 1 syncs them before every acknowledgement.",
+    "The number of records appended to a partition between two fsyncs; 1 syncs before every acknowledgement.",
     LONG_MAX,
     { min: 1, update: "cluster-wide", acts: true },
   ),

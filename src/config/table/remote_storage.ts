@@ -5,7 +5,8 @@ import { containerUrl, endpointUrl, storageUrl } from "../rules.ts";
 
 export const remoteStorageConfigs = {
   "remote.storage.url": text(
-    "Where the closed segments of topics with remote.storage.enable are copied to: s3://BUCKET/PREFIX, or file:///FOLDER, which all brokers must share. Every node of the cluster needs it.",
+    "The location to which closed segments of topics with remote.storage.enable are copied: " +
+      "s3://BUCKET/PREFIX, or a file:///FOLDER that all brokers share. Set it on every node.",
     null,
     { rule: storageUrl, acts: true, own: true },
   ),

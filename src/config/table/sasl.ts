@@ -105,7 +105,7 @@ export const saslConfigs = {
   "sasl.oauthbearer.assertion.claim.iss": text("The issuer claim of assertions.", null),
   "sasl.oauthbearer.assertion.claim.jti.include": boolean("Whether assertions carry an id.", false),
   "sasl.oauthbearer.assertion.claim.nbf.seconds": int(
-    "How many seconds before now an assertion begins to be valid.",
+    "How many seconds before the current time an assertion becomes valid.",
     60,
     { min: 0, max: 3600 },
   ),

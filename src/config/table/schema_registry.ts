@@ -20,7 +20,7 @@ export const schemaRegistryConfigs = {
     { acts: true, own: true },
   ),
   "schema.registry.compatibility.level": choice(
-    "The default compatibility level of subjects, unless the registry has another one.",
+    "The default compatibility level of subjects, unless a global level is set in the registry.",
     "BACKWARD",
     { choices: COMPATIBILITY_LEVELS, anyCase: true, acts: true, own: true },
   ),
@@ -35,7 +35,8 @@ export const schemaRegistryConfigs = {
     { min: 1, acts: true, own: true },
   ),
   "schema.job.max.ms": long(
-    "How much processor time it may take to parse or compare a schema, or to check, decode or encode one record.",
+    "The CPU time limit for a schema job: parsing or comparing a schema, or validating, decoding or " +
+      "encoding one record.",
     5_000,
     { min: 100, acts: true, own: true },
   ),

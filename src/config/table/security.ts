@@ -29,7 +29,11 @@ export const securityConfigs = {
     { update: "per-broker" },
   ),
   "security.providers": text("Java classes that add security algorithms; Sluice does not run Java.", null),
-  "connections.max.reauth.ms": long("How long a SASL login lasts; 0 sets no limit.", 0, { acts: true }),
+  "connections.max.reauth.ms": long(
+    "The lifetime of a SASL session before the client must re-authenticate; 0 sets no limit.",
+    0,
+    { acts: true },
+  ),
   "delegation.token.secret.key": secret(
     "The secret key of delegation tokens; without it they are disabled.",
     {
@@ -50,8 +54,11 @@ export const securityConfigs = {
     min: 1,
     acts: true,
   }),
-  "ssl.allow.dn.changes": boolean("Whether a new certificate may have another subject.", false),
-  "ssl.allow.san.changes": boolean("Whether a new certificate may lack names that the old one had.", false),
+  "ssl.allow.dn.changes": boolean("Whether a reloaded certificate may have a different subject.", false),
+  "ssl.allow.san.changes": boolean(
+    "Whether a reloaded certificate may omit subject alternative names of the old one.",
+    false,
+  ),
   "ssl.cipher.suites": list("The allowed cipher suites; empty uses the runtime's defaults.", [], {
     update: "per-broker",
     acts: true,

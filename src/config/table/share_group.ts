@@ -29,21 +29,25 @@ export const shareGroupConfigs = {
     1000,
     { min: 0, update: "cluster-wide" },
   ),
-  "group.share.min.assignment.interval.ms": int("The shortest assignment interval of a group.", 0, {
+  "group.share.min.assignment.interval.ms": int("The shortest assignment interval that a group may set.", 0, {
     min: 0,
   }),
-  "group.share.max.assignment.interval.ms": int("The longest assignment interval of a group.", 15_000, {
-    min: 0,
-  }),
+  "group.share.max.assignment.interval.ms": int(
+    "The longest assignment interval that a group may set.",
+    15_000,
+    {
+      min: 0,
+    },
+  ),
   "group.share.delivery.count.limit": int("The maximum number of delivery attempts for a record.", 5, {
     min: 2,
     max: 10,
   }),
-  "group.share.min.delivery.count.limit": int("The smallest delivery limit of a group.", 2, {
+  "group.share.min.delivery.count.limit": int("The smallest delivery limit that a group may set.", 2, {
     min: 2,
     max: 5,
   }),
-  "group.share.max.delivery.count.limit": int("The largest delivery limit of a group.", 10, {
+  "group.share.max.delivery.count.limit": int("The largest delivery limit that a group may set.", 10, {
     min: 5,
     max: 25,
   }),
@@ -52,19 +56,31 @@ export const shareGroupConfigs = {
     5000,
     { min: 1 },
   ),
-  "group.share.min.heartbeat.interval.ms": int("The shortest heartbeat interval of a group.", 5000, {
-    min: 1,
-  }),
-  "group.share.max.heartbeat.interval.ms": int("The longest heartbeat interval of a group.", 15_000, {
-    min: 1,
-  }),
+  "group.share.min.heartbeat.interval.ms": int(
+    "The shortest heartbeat interval that a group may set.",
+    5000,
+    {
+      min: 1,
+    },
+  ),
+  "group.share.max.heartbeat.interval.ms": int(
+    "The longest heartbeat interval that a group may set.",
+    15_000,
+    {
+      min: 1,
+    },
+  ),
   "group.share.session.timeout.ms": int(
     "The session timeout of share group members.",
     45_000,
     { min: 1 },
   ),
-  "group.share.min.session.timeout.ms": int("The shortest session timeout of a group.", 45_000, { min: 1 }),
-  "group.share.max.session.timeout.ms": int("The longest session timeout of a group.", 60_000, { min: 1 }),
+  "group.share.min.session.timeout.ms": int("The shortest session timeout that a group may set.", 45_000, {
+    min: 1,
+  }),
+  "group.share.max.session.timeout.ms": int("The longest session timeout that a group may set.", 60_000, {
+    min: 1,
+  }),
   "group.share.initialize.retry.interval.ms": int(
     "The back-off before a failed initialization of a partition's share state is retried.",
     30_000,
@@ -79,14 +95,22 @@ export const shareGroupConfigs = {
     2000,
     { min: 100, max: 10_000 },
   ),
-  "group.share.min.partition.max.record.locks": int("The smallest limit on locked records of a group.", 100, {
-    min: 100,
-    max: 2000,
-  }),
-  "group.share.max.partition.max.record.locks": int("The largest limit on locked records of a group.", 4000, {
-    min: 2000,
-    max: 10_000,
-  }),
+  "group.share.min.partition.max.record.locks": int(
+    "The smallest limit on locked records that a group may set.",
+    100,
+    {
+      min: 100,
+      max: 2000,
+    },
+  ),
+  "group.share.max.partition.max.record.locks": int(
+    "The largest limit on locked records that a group may set.",
+    4000,
+    {
+      min: 2000,
+      max: 10_000,
+    },
+  ),
   "group.share.persister.class.name": text(
     "The Java class that stores share state; Sluice does not run Java.",
     "org.apache.kafka.server.share.persister.DefaultStatePersister",
@@ -97,21 +121,29 @@ export const shareGroupConfigs = {
     30_000,
     { min: 1000, max: 3_600_000 },
   ),
-  "group.share.min.record.lock.duration.ms": int("The shortest record lock of a group.", 15_000, {
-    min: 1000,
-    max: 30_000,
-  }),
-  "group.share.max.record.lock.duration.ms": int("The longest record lock of a group.", 60_000, {
-    min: 30_000,
-    max: 3_600_000,
-  }),
+  "group.share.min.record.lock.duration.ms": int(
+    "The shortest record lock duration that a group may set.",
+    15_000,
+    {
+      min: 1000,
+      max: 30_000,
+    },
+  ),
+  "group.share.max.record.lock.duration.ms": int(
+    "The longest record lock duration that a group may set.",
+    60_000,
+    {
+      min: 30_000,
+      max: 3_600_000,
+    },
+  ),
   "share.coordinator.append.linger.ms": int(
     "How long the share coordinator batches records before it writes them; -1 is adaptive.",
     -1,
     { min: -1 },
   ),
   "share.coordinator.cached.buffer.max.bytes": int(
-    "The largest write buffer that a share coordinator keeps for reuse.",
+    "The maximum size of a write buffer that a share coordinator keeps for reuse.",
     1_048_588,
     { min: 524_288, update: "cluster-wide" },
   ),

@@ -60,7 +60,7 @@ export const sluiceConfigs = {
     { min: 0, update: "cluster-wide", acts: true, own: true },
   ),
   "log.scrub.interval.ms": long(
-    "The time in which all closed segments are read and verified once, in the background; 0 means never.",
+    "The period in which all closed segments are verified once, in the background; 0 disables this.",
     14 * 24 * 3_600_000,
     { min: 0, update: "cluster-wide", acts: true, own: true },
   ),
@@ -113,7 +113,8 @@ export const sluiceConfigs = {
     { min: 0, orElse: -1, own: true, acts: true },
   ),
   "log.close.timeout.ms": long(
-    "How long a stopping broker syncs its logs; the rest is recovered at the next start.",
+    "How long a stopping broker flushes its logs. Logs that are not flushed in time are recovered at the " +
+      "next start.",
     25_000,
     { min: 0, own: true, acts: true },
   ),
@@ -124,7 +125,7 @@ export const sluiceConfigs = {
     { min: 1, max: 268_435_456, update: "cluster-wide", own: true, acts: true },
   ),
   "log.retention.disk.percent": double(
-    "How much of the disk, in percent, the partitions of this broker may fill together; -1 sets no limit.",
+    "The percentage of the disk that all partitions of this broker may use together; -1 sets no limit.",
     -1,
     { min: 0, max: 100, orElse: -1, update: "cluster-wide", own: true, acts: true },
   ),

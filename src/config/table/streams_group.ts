@@ -52,30 +52,50 @@ export const streamsGroupConfigs = {
     1000,
     { min: 0, update: "cluster-wide" },
   ),
-  "group.streams.min.assignment.interval.ms": int("The shortest assignment interval of a group.", 0, {
-    min: 0,
-  }),
-  "group.streams.max.assignment.interval.ms": int("The longest assignment interval of a group.", 15_000, {
-    min: 0,
-  }),
+  "group.streams.min.assignment.interval.ms": int(
+    "The shortest assignment interval that a group may set.",
+    0,
+    {
+      min: 0,
+    },
+  ),
+  "group.streams.max.assignment.interval.ms": int(
+    "The longest assignment interval that a group may set.",
+    15_000,
+    {
+      min: 0,
+    },
+  ),
   "group.streams.heartbeat.interval.ms": int(
     "The heartbeat interval of streams group members.",
     5000,
     { min: 1 },
   ),
-  "group.streams.min.heartbeat.interval.ms": int("The shortest heartbeat interval of a group.", 5000, {
-    min: 1,
-  }),
-  "group.streams.max.heartbeat.interval.ms": int("The longest heartbeat interval of a group.", 15_000, {
-    min: 1,
-  }),
+  "group.streams.min.heartbeat.interval.ms": int(
+    "The shortest heartbeat interval that a group may set.",
+    5000,
+    {
+      min: 1,
+    },
+  ),
+  "group.streams.max.heartbeat.interval.ms": int(
+    "The longest heartbeat interval that a group may set.",
+    15_000,
+    {
+      min: 1,
+    },
+  ),
   "group.streams.session.timeout.ms": int(
     "The session timeout of streams group members.",
     45_000,
     { min: 1 },
   ),
-  "group.streams.min.session.timeout.ms": int("The shortest session timeout of a group.", 45_000, { min: 1 }),
-  "group.streams.max.session.timeout.ms": int("The longest session timeout of a group.", 60_000, { min: 1 }),
+  "group.streams.min.session.timeout.ms": int("The shortest session timeout that a group may set.", 45_000, {
+    min: 1,
+  }),
+  "group.streams.max.session.timeout.ms": int("The longest session timeout that a group may set.", 60_000, {
+    min: 1,
+  }),
   "group.streams.initial.rebalance.delay.ms": int(
     "How long the coordinator waits for more members before the first assignment of an empty streams group.",
     3000,
@@ -83,7 +103,7 @@ export const streamsGroupConfigs = {
   ),
   "group.streams.max.size": int("How many members a streams group may have.", INT_MAX, { min: 1 }),
   "group.streams.num.standby.replicas": int(
-    "How many standby copies of each task's state a streams group keeps.",
+    "The number of standby replicas of each task's state in a streams group.",
     0,
     { min: 0 },
   ),

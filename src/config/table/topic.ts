@@ -69,8 +69,8 @@ export const topicConfigs = {
   "retention.bytes": follows("log.retention.bytes"),
   "max.decompressed.batch.bytes": follows("log.max.decompressed.batch.bytes"),
   "retention.disk.percent": follows("log.retention.disk.percent", {
-    doc:
-      "How much of the disk, in percent, the partitions of this topic may fill together on a broker; -1 sets no limit.",
+    doc: "The percentage of a broker's disk that the partitions of this topic may use together; -1 sets no " +
+      "limit.",
   }),
   "retention.ms": long("How long records are kept; -1 keeps them forever.", 604_800_000, {
     min: -1,

@@ -27,7 +27,10 @@ export function checkOffsetIndex(entries: readonly OffsetIndexEntry[], onWrong: 
         if (entry.position < position) {
           onWrong(next, `no batch begins at position ${entry.position}`);
         } else if (batch.baseOffset > entry.offset && !batch.isWrapper) {
-          onWrong(next, `offset ${entry.offset} is before the batch at position ${position}`);
+          onWrong(
+            next,
+            `offset ${entry.offset} is before the first offset of the batch at position ${position}`,
+          );
         }
       }
     },
@@ -50,7 +53,10 @@ export function checkTimeIndex(entries: readonly TimeIndexEntry[], onWrong: OnWr
   let largestOfRecords: Long = -1;
   const compare = ({ timestamp, offset }: TimeIndexEntry) => {
     if (timestamp !== largest && timestamp !== largestOfRecords) {
-      onWrong(next, `timestamp ${timestamp}, but ${largest} is the largest up to offset ${offset}`);
+      onWrong(
+        next,
+        `timestamp ${timestamp} does not match the largest timestamp, ${largest}, up to offset ${offset}`,
+      );
     }
   };
   return {

@@ -127,7 +127,7 @@ export class SegmentReader {
     this.#stopped = true;
     if (fault === null) return false;
     const rest = this.#to - position;
-    this.#onDamage({ position, what: `${fault}; the last ${rest} bytes are not batches` });
+    this.#onDamage({ position, what: `${fault}; the last ${rest} bytes are not valid batches` });
     return false;
   }
 

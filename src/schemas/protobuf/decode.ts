@@ -265,7 +265,10 @@ function writeAny(name = EMPTY, { from, to } = EMPTY): void {
   output.json('{"@type":');
   output.string(bytes, name.from, name.to);
   if (type === undefined) {
-    output.remark(`the schema does not import the type "${url.slice(0, 200)}"; its value is base64`, VALID);
+    output.remark(
+      `the schema does not import the type "${url.slice(0, 200)}", so its value is shown as base64`,
+      VALID,
+    );
     return output.json(`,"value":"${toBase64(bytes.subarray(from, to))}"}`);
   }
   const isNested = SPECIAL.test(type.typeName) || isWrapperDesc(type) || formOf(type) === "any";

@@ -59,7 +59,7 @@ async function restoreStore(
     throw new BrokerError(
       `restore ${topic}-${partition} from offset ${start}`,
       ErrorCode.OFFSET_OUT_OF_RANGE,
-      `it ends at ${end}, so the standby copy has records that were lost`,
+      `it ends at ${end}, so the standby copy has records that the changelog has lost`,
     );
   }
   // The check at the start of the program does not see a later trim.

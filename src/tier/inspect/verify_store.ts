@@ -99,7 +99,7 @@ async function verifyStored(
   // The manifest is stored last and removed first, so that the rest must be there.
   const isThere = (suffix: SegmentPart) => partition.objects.segments.get(key)?.[suffix] !== undefined;
   const absent = ([LOG, INDEXES] as const).filter((suffix) => !isThere(suffix));
-  for (const suffix of absent) report.damage(key + suffix, "is missing, but there is a manifest");
+  for (const suffix of absent) report.damage(key + suffix, "is missing, but its manifest exists");
   if (absent.length > 0) return;
   const findings: Parameters<VerifyReport["add"]>[0][] = [];
   const found = new VerifyReport((one) => findings.push(one), report.counts);

@@ -128,7 +128,10 @@ Deno.test("numbers are not decoded with the schema of another topic, or of the v
   );
   const schema = schemaOf(`{"type":"record","name":"R","fields":[{"name":"a","type":"int"}]}`);
   const counts = await world({ schema, subject: "other-value" }).show([long, withId(1, 1, 2, 3)]);
-  assert.deepEqual(counts.map((one) => /^!.*may be plain numbers$/.test(one)), [true, true]);
+  assert.deepEqual(counts.map((one) => /^!.*may be a plain number rather than a schema id$/.test(one)), [
+    true,
+    true,
+  ]);
   for (const subject of ["R", "t-R", "original-value"]) {
     assert.deepEqual(await world({ schema, subject }).show([long]), [`{"a":8192}`]);
   }

@@ -40,7 +40,7 @@ Deno.test("a store that is renamed, renumbered or swapped, or has other windows,
   );
   assert.match(
     await conflicts(large, () => [small(), large()]),
-    /"in-count" may now belong to another operator/,
+    /"in-count" may now belong to a different operator/,
   );
   assert.match(
     await conflicts(() => [small(), large()], large),

@@ -9,7 +9,7 @@ const flags = {
   directory: argument(string({ metavar: "DIR|URL" })),
   deep: toggle(
     "--deep",
-    message`Also decompress and read every record, instead of trusting the checksums of batches.`,
+    message`Also decompress and read every record, instead of checking only the batch checksums.`,
   ),
 };
 

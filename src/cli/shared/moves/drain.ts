@@ -63,7 +63,7 @@ function stuckText(node: number, stuck: readonly BalancePartition[], isOnly: boo
 }
 
 export async function setCordon(cluster: Cluster, node: number, isCordoned: boolean): Promise<void> {
-  const action = isCordoned ? "keep replicas from" : "let replicas come to";
+  const action = isCordoned ? "block new replicas on" : "allow new replicas on";
   mustSucceed(`${action} broker ${node}`, await cordonBroker(cluster, node, isCordoned));
 }
 

@@ -179,7 +179,7 @@ Deno.test("verify: index entries that lead elsewhere are found", async () => {
   });
   assert.match(
     onlyDamage(late),
-    /\.timeindex: damaged at byte 0: timestamp \d+, but \d+ is the largest up to offset \d+$/,
+    /\.timeindex: damaged at byte 0: timestamp \d+ does not match the largest timestamp, \d+, up to offset \d+$/,
   );
   const descending = await verifyAfter((directory) => {
     change(`${directory}/${path}.timeindex`, (bytes) => void bytes.copyWithin(12, 0, 12));

@@ -123,7 +123,7 @@ Deno.test("segment reader: a changed byte costs only the batch it is in, and a c
       const cut = await readAll(joined(parts).subarray(0, -lost));
       assert.equal(cut.batches.length, parts.length - 1);
       assert.equal(cut.damages.length, 1);
-      assert.match(cut.damages[0]!.what, /^truncated; the last \d+ bytes are not batches$/);
+      assert.match(cut.damages[0]!.what, /^truncated; the last \d+ bytes are not valid batches$/);
     }),
     { numRuns: 20 },
   );
