@@ -11,7 +11,6 @@ import type {
   DiskSample,
   GossipSample,
   GroupPartitionSample,
-  GroupSample,
   HistogramSample,
   HttpSample,
   NodeSample,
@@ -69,7 +68,7 @@ export const gauge = maker("gauge");
 export const histogram = maker("histogram");
 
 /** Metrics of samples that all have these labels. */
-function labelled<Sample>(labels: readonly string[], metrics: Metrics<Sample>): Metrics<Sample> {
+export function labelled<Sample>(labels: readonly string[], metrics: Metrics<Sample>): Metrics<Sample> {
   return metrics.map((metric) => metric.labels.length > 0 ? metric : { ...metric, labels });
 }
 
@@ -79,12 +78,8 @@ const QUORUM_STATES = [
   ...["observer", "voted", "unattached", "resigned"],
 ];
 
-/** A metric that only the leader of a partition has. */
-const led = (read: (one: PartitionSample) => Reading) => (one: PartitionSample) =>
-  one.isLeader ? read(one) : null;
-
 /** Lags are -1 when they are not known. */
-const ifKnown = (lag: number) => lag >= 0 ? lag : null;
+export const ifKnown = (lag: number) => lag >= 0 ? lag : null;
 
 /** The kinds of traffic, each with a metric for the broker, for each topic, and for each partition. */
 const traffic = [
@@ -268,140 +263,6 @@ export const connectionMetrics: Metrics<ConnectionSample> = [
   }),
 ];
 
-export const partitionMetrics = labelled<PartitionSample>(["topic", "partition"], [
-  gauge("sluice_partition_log_start_offset", {
-    help: "The log start offset.",
-    read: (one) => one.logStartOffset,
-    jmx: "kafka.log:type=Log,name=LogStartOffset,topic=*,partition=*",
-  }),
-  gauge("sluice_partition_high_watermark", {
-    help: "The high watermark: the end of the records that consumers can read.",
-    read: (one) => one.highWatermark,
-  }),
-  gauge("sluice_partition_last_stable_offset", {
-    help: "The last stable offset: the end of the records that read_committed consumers can read.",
-    read: (one) => one.lastStableOffset,
-  }),
-  gauge("sluice_partition_last_stable_offset_lag", {
-    help: "The number of offsets that open transactions hide from read_committed consumers.",
-    read: led((one) => one.highWatermark - one.lastStableOffset),
-    jmx: "kafka.cluster:type=Partition,name=LastStableOffsetLag,topic=*,partition=*",
-  }),
-  gauge("sluice_partition_open_transactions", {
-    help: "Transactions that are open.",
-    read: led((one) => one.openTransactions),
-  }),
-  gauge("sluice_partition_oldest_transaction_seconds", {
-    help: "Age of the open transaction that blocks read_committed consumers; 0 if there is none.",
-    read: led((one) => one.oldestTransactionSeconds),
-  }),
-  gauge("sluice_partition_log_end_offset", {
-    help: "The offset of the next record.",
-    read: (one) => one.logEndOffset,
-    jmx: "kafka.log:type=Log,name=LogEndOffset,topic=*,partition=*",
-  }),
-  gauge("sluice_partition_log_size_bytes", {
-    help: "The size of the log without its indexes.",
-    read: (one) => one.sizeBytes,
-    jmx: "kafka.log:type=Log,name=Size,topic=*,partition=*",
-  }),
-  gauge("sluice_partition_log_segments", {
-    help: "How many segments the log has.",
-    read: (one) => one.segments,
-    jmx: "kafka.log:type=Log,name=NumLogSegments,topic=*,partition=*",
-  }),
-  gauge("sluice_partition_remote_size_bytes", {
-    help: "Bytes of the partition in remote storage.",
-    read: ({ remote }) => remote && remote.sizeBytes,
-    jmx: "kafka.server:type=BrokerTopicMetrics,name=RemoteLogSizeBytes,topic=*",
-  }),
-  gauge("sluice_partition_remote_copy_lag_bytes", {
-    help: "Bytes of closed segments that are not yet copied to remote storage.",
-    read: ({ remote }) => remote && remote.copyLagBytes,
-    jmx: "kafka.server:type=BrokerTopicMetrics,name=RemoteCopyLagBytes,topic=*",
-  }),
-  gauge("sluice_partition_remote_failing", {
-    help: "Whether the last remote storage operation failed; the log has the cause.",
-    read: ({ remote }) => remote && remote.failure !== null,
-  }),
-  gauge("sluice_partition_remote_segments", {
-    help: "How many segments of the partition are in remote storage.",
-    read: ({ remote }) => remote && remote.segments,
-    jmx: "kafka.server:type=BrokerTopicMetrics,name=RemoteLogMetadataCount,topic=*",
-  }),
-  gauge("sluice_partition_remote_copy_lag_segments", {
-    help: "How many closed segments are not copied to remote storage yet.",
-    read: ({ remote }) => remote && remote.copyLagSegments,
-    jmx: "kafka.server:type=BrokerTopicMetrics,name=RemoteCopyLagSegments,topic=*",
-  }),
-  counter("sluice_partition_remote_copied_bytes_total", {
-    help: "Bytes copied to remote storage.",
-    read: ({ remote }) => remote && remote.copiedBytes,
-    jmx: "kafka.server:type=BrokerTopicMetrics,name=RemoteCopyBytesPerSec,topic=*",
-  }),
-  counter("sluice_partition_remote_copies_total", {
-    help: "Segments that were copied to remote storage.",
-    read: ({ remote }) => remote && remote.copies,
-    jmx: "kafka.server:type=BrokerTopicMetrics,name=RemoteCopyRequestsPerSec,topic=*",
-  }),
-  counter("sluice_partition_remote_copy_errors_total", {
-    help: "Failed uploads to and deletions from remote storage.",
-    read: ({ remote }) => remote && remote.copyErrors,
-    jmx: "kafka.server:type=BrokerTopicMetrics,name=RemoteCopyErrorsPerSec,topic=*",
-  }),
-  counter("sluice_partition_remote_fetched_bytes_total", {
-    help: "Bytes read from remote storage for consumers.",
-    read: ({ remote }) => remote && remote.fetchedBytes,
-    jmx: "kafka.server:type=BrokerTopicMetrics,name=RemoteFetchBytesPerSec,topic=*",
-  }),
-  counter("sluice_partition_remote_fetches_total", {
-    help: "Reads from remote storage for consumers.",
-    read: ({ remote }) => remote && remote.fetches,
-    jmx: "kafka.server:type=BrokerTopicMetrics,name=RemoteFetchRequestsPerSec,topic=*",
-  }),
-  counter("sluice_partition_remote_fetch_errors_total", {
-    help: "How often reading from remote storage failed.",
-    read: ({ remote }) => remote && remote.fetchErrors,
-    jmx: "kafka.server:type=BrokerTopicMetrics,name=RemoteFetchErrorsPerSec,topic=*",
-  }),
-  gauge("sluice_partition_leader", {
-    help: "Whether this broker leads the partition.",
-    read: (one) => one.isLeader,
-  }),
-  gauge("sluice_partition_leader_epoch", {
-    help: "The epoch of the leader.",
-    read: (one) => one.leaderEpoch,
-  }),
-  gauge("sluice_partition_replicas", {
-    help: "How many replicas the partition has.",
-    read: led((one) => one.replicas),
-    jmx: "kafka.cluster:type=Partition,name=ReplicasCount,topic=*,partition=*",
-  }),
-  gauge("sluice_partition_in_sync_replicas", {
-    help: "How many replicas are in sync.",
-    read: led((one) => one.inSync),
-    jmx: "kafka.cluster:type=Partition,name=InSyncReplicasCount,topic=*,partition=*",
-  }),
-  gauge("sluice_partition_under_replicated", {
-    help: "Whether a partition led by this broker has an out-of-sync replica.",
-    read: led((one) => one.isUnderReplicated),
-    jmx: "kafka.cluster:type=Partition,name=UnderReplicated,topic=*,partition=*",
-  }),
-  gauge("sluice_partition_under_min_isr", {
-    help: "Whether a partition led by this broker has fewer in-sync replicas than min.insync.replicas.",
-    read: led((one) => one.isUnderMinIsr),
-    jmx: "kafka.cluster:type=Partition,name=UnderMinIsr,topic=*,partition=*",
-  }),
-  gauge("sluice_partition_replica_lag_records", {
-    help: "The lag of a follower behind this leader, in records.",
-    read: led(({ topic, partition, followerLags }) =>
-      followerLags.map(({ brokerId, lag }) => [[topic, partition, brokerId], lag])
-    ),
-    labels: ["topic", "partition", "replica"],
-    jmx: "kafka.server:type=FetcherLagMetrics,name=ConsumerLag,clientId=*,topic=*,partition=*",
-  }),
-]);
-
 export const storageMetrics = labelled<DiskSample>(["directory"], [
   gauge("sluice_log_directory_size_bytes", {
     help: "The size of the logs in a directory.",
@@ -432,26 +293,6 @@ export const storageMetrics = labelled<DiskSample>(["directory"], [
     help: "Logs that are unavailable because they are not yet checked after an unclean shutdown.",
     read: (one) => one.uncheckedLogs,
     jmx: "kafka.log:type=LogManager,name=remainingLogsToRecover,dir=*",
-  }),
-]);
-
-export const groupMetrics = labelled<GroupSample>(["group"], [
-  gauge("sluice_group_members", {
-    help: "The number of members of a group.",
-    read: (one) => one.members,
-  }),
-  gauge("sluice_group_generation", {
-    help: "The number of membership changes of a group.",
-    read: (one) => one.generation,
-  }),
-  gauge("sluice_group_lag_records", {
-    help: "The lag of a group, in records, over all partitions led by this broker.",
-    read: ({ partitions }) => partitions.reduce((sum, { lag }) => sum + Math.max(0, lag), 0),
-  }),
-  gauge("sluice_group_max_lag_seconds", {
-    help: "Age of the oldest record that a group has not consumed.",
-    read: ({ partitions }) =>
-      ifKnown(partitions.reduce((most, { lagSeconds }) => Math.max(most, lagSeconds), -1)),
   }),
 ]);
 

@@ -3,7 +3,7 @@
  * the process runs. Long lists are iterators, so that they can be read in steps.
  */
 
-import type { Metric, Reading } from "./catalog.ts";
+import type { Metric, Metrics, Reading } from "./catalog.ts";
 import type { PartitionTotals } from "./partition_totals.ts";
 import type { BrokerCounters, Traffic } from "./traffic.ts";
 
@@ -74,26 +74,7 @@ export interface GossipSample {
   readonly members: Readonly<Record<"alive" | "suspect" | "dead" | "unheard", number>>;
 }
 
-/** What remote storage has of a partition. */
-export interface RemoteSample {
-  readonly sizeBytes: number;
-  readonly segments: number;
-  /** Of closed segments that are not copied yet. */
-  readonly copyLagBytes: number;
-  readonly copyLagSegments: number;
-  /** Why the last attempt to copy or remove something failed; null when it did not. */
-  readonly failure: string | null;
-  /** Segments that were copied, and attempts that failed. */
-  readonly copies: number;
-  readonly copiedBytes: number;
-  readonly copyErrors: number;
-  /** Reads for consumers. */
-  readonly fetches: number;
-  readonly fetchedBytes: number;
-  readonly fetchErrors: number;
-}
-
-/** A replica that this node has. */
+/** A replica that this node has, with the values that totals and the dashboard need. */
 export interface PartitionSample {
   readonly topic: string;
   readonly partition: number;
@@ -106,22 +87,12 @@ export interface PartitionSample {
   readonly isOffline: boolean;
   /** The offsets that it lacks, without `to`: lost when no copy exists, otherwise waiting for a repair. */
   readonly damage: readonly { readonly from: number; readonly to: number; readonly isLost: boolean }[];
-  readonly replicas: number;
-  readonly inSync: number;
-  readonly leaderEpoch: number;
   readonly logStartOffset: number;
   readonly highWatermark: number;
-  readonly lastStableOffset: number;
-  readonly openTransactions: number;
-  /** Since the producer last wrote whose transaction holds back committed reads; 0 without one. */
-  readonly oldestTransactionSeconds: number;
   /** On the leader: whether a transaction is open for longer than any may be. */
   readonly hasLateTransaction: boolean;
   readonly logEndOffset: number;
   readonly sizeBytes: number;
-  readonly segments: number;
-  /** What remote storage has of it; null on followers, and where nothing is stored there. */
-  readonly remote: RemoteSample | null;
   readonly traffic: Readonly<Traffic>;
   /** On the leader: how many records each follower is behind. */
   readonly followerLags: readonly { readonly brokerId: number; readonly lag: number }[];
@@ -147,7 +118,6 @@ export interface GroupSample {
   /** As Kafka names it. */
   readonly state: string;
   readonly members: number;
-  readonly generation: number;
   readonly partitions: readonly GroupPartitionSample[];
 }
 
@@ -226,6 +196,8 @@ export interface MetricsSource {
   /** Those of the broker; all zero where there is none. */
   counters(): Readonly<BrokerCounters>;
   partitions(): Iterable<PartitionSample>;
+  /** The rows that read the samples of {@link partitions} and {@link groups}. */
+  readonly rows: { readonly partition: Metrics<PartitionSample>; readonly group: Metrics<GroupSample> };
   /** The metrics of the broker as a whole, with their values. */
   broker(totals: PartitionTotals): Iterable<readonly [Metric, Reading]>;
   /** Yields null now and then while the partitions of a large group are read. */

@@ -8,13 +8,9 @@ import type { BrokerContext } from "../context.ts";
 import type { Partition } from "../partition.ts";
 import { reportedMissing } from "../repair/damaged_replicas.ts";
 import { EndOffsetHistory } from "./end_offset_history.ts";
+import type { CoordinatedGroup, ReplicaSample } from "./partition_catalog.ts";
 import { timestampBefore } from "./record_age.ts";
-import type {
-  DiskSample,
-  GroupPartitionSample,
-  GroupSample,
-  PartitionSample,
-} from "../../metrics/samples.ts";
+import type { DiskSample, GroupPartitionSample, PartitionSample } from "../../metrics/samples.ts";
 import type { PartitionTotals } from "../../metrics/partition_totals.ts";
 import type { BrokerCounters } from "../../metrics/traffic.ts";
 
@@ -48,7 +44,7 @@ export class BrokerMetrics {
     return this.broker.replicas.counters;
   }
 
-  *partitions(): Generator<PartitionSample> {
+  *partitions(): Generator<ReplicaSample> {
     const { platform, config, replicas } = this.broker;
     const lateMs = platform.clock.wallMs() - config.get("transaction.max.timeout.ms") - TIMEOUT_MARGIN_MS;
     for (const partition of replicas.partitions()) yield this.#sample(partition, lateMs);
@@ -71,17 +67,17 @@ export class BrokerMetrics {
   }
 
   /** The groups that this broker coordinates; yields null now and then during long work. */
-  *groups(): Generator<GroupSample | null> {
+  *groups(): Generator<CoordinatedGroup | null> {
     const nowMs = this.broker.platform.clock.wallMs();
     // Shards come and go while others are walked.
     for (const runner of [...this.broker.groups.shards]) {
       if (!runner.isLoaded) continue;
-      for (const { groupId, state, members, generationId, offsets } of runner.shard.summaries()) {
+      for (const { group, offsets } of runner.shard.summaries()) {
         const partitions: GroupPartitionSample[] = [];
         for (const one of this.#lags(offsets, nowMs)) {
           if (partitions.push(one) % PARTITIONS_AT_ONCE === 0) yield null;
         }
-        yield { groupId, state, members, generation: generationId, partitions };
+        yield { group, groupId: group.groupId, state: group.state, members: group.members.size, partitions };
       }
     }
   }
@@ -126,7 +122,8 @@ export class BrokerMetrics {
     return { lag: end - from, lagSeconds: sinceMs === null ? -1 : Math.max(0, nowMs - sinceMs) / 1000 };
   }
 
-  #oldestTransactionSeconds(partition: Partition): number {
+  /** The age of the transaction that holds back committed reads; 0 without one. */
+  oldestTransactionSeconds(partition: Partition): number {
     const producer = partition.log.producers.firstUndecided;
     if (producer === undefined) return 0;
     return Math.max(0, this.broker.platform.clock.wallMs() - this.#openSince(partition, producer)) / 1000;
@@ -145,12 +142,14 @@ export class BrokerMetrics {
     return false;
   }
 
-  #sample(partition: Partition, lateMs: number): PartitionSample {
+  #sample(partition: Partition, lateMs: number): ReplicaSample {
     const { log, state, isLeader, leading } = partition;
     const { logEndOffset } = log;
     const minInSync = this.broker.replicas.configOf(partition.topic)?.["min.insync.replicas"] ?? 1;
     const inSync = state.isr.length;
     return {
+      replica: partition,
+      metrics: this,
       topic: partition.topic,
       partition: partition.index,
       isLeader,
@@ -160,18 +159,11 @@ export class BrokerMetrics {
       isReassigning: isLeader && state.addingReplicas.length + state.removingReplicas.length > 0,
       isOffline: log.offline !== null,
       damage: reportedMissing(partition),
-      replicas: state.replicas.length,
-      inSync,
-      leaderEpoch: partition.leaderEpoch,
       logStartOffset: partition.startOffset,
       highWatermark: partition.highWatermark,
-      lastStableOffset: partition.lastStableOffset,
-      openTransactions: log.producers.ongoingTxns,
-      oldestTransactionSeconds: this.#oldestTransactionSeconds(partition),
       hasLateTransaction: isLeader && this.#hasLateTransaction(partition, lateMs),
       logEndOffset,
       sizeBytes: log.sizeBytes,
-      segments: log.segments.count,
       remote: partition.tier?.sample ?? null,
       traffic: { ...partition.traffic },
       followerLags: leading === null ? NO_FOLLOWERS : leading.followers.map(({ id, endOffset }) => ({

@@ -52,6 +52,7 @@ import { stepConsumerHeartbeat } from "./consumer/heartbeat.ts";
 import { patternsToMatch } from "./consumer/patterns.ts";
 import { onMemberDeadline, RETRY_MS } from "./consumer/removal.ts";
 import type { Deadline } from "./deadlines.ts";
+import type { Group } from "./group.ts";
 import { stepDescribeGroups, stepListGroups } from "./describe.ts";
 import { stepHeartbeat } from "./heartbeat.ts";
 import { type InFlightAppend, notify } from "./in_flight.ts";
@@ -90,11 +91,7 @@ import type {
 } from "./types.ts";
 
 export interface GroupSummary {
-  readonly groupId: string;
-  readonly state: GroupState;
-  readonly members: number;
-  /** Of a consumer group the epoch. */
-  readonly generationId: number;
+  readonly group: Group;
   readonly offsets: GroupOffsets;
 }
 
@@ -165,7 +162,7 @@ export class GroupShard {
   /** How many groups are in each state, for metrics. */
   countByState(): Map<GroupState, number> {
     const counts = new Map<GroupState, number>();
-    for (const { state } of this.summaries()) counts.set(state, (counts.get(state) ?? 0) + 1);
+    for (const { group: { state } } of this.summaries()) counts.set(state, (counts.get(state) ?? 0) + 1);
     return counts;
   }
 
@@ -174,8 +171,7 @@ export class GroupShard {
     const { groups, offsets } = this.#state;
     for (const group of groups.values()) {
       if (group instanceof KeptGroup) continue;
-      const { groupId, state, members, epoch } = group;
-      yield { groupId, state, members: members.size, generationId: epoch, offsets: offsets.group(groupId) };
+      yield { group, offsets: offsets.group(group.groupId) };
     }
   }
 }

@@ -68,7 +68,7 @@ class Page {
     yield* this.#one(catalog.processMetrics, { ...metrics.process(), startedMs: node.startedMs });
     yield* this.#topics(partitions);
     yield* this.#each(
-      [...catalog.partitionTraffic, ...catalog.partitionMetrics],
+      [...catalog.partitionTraffic, ...metrics.rows.partition],
       ["topic", "partition"],
       shown.map((one) => [[one.topic, one.partition], one]),
     );
@@ -126,9 +126,9 @@ class Page {
   }
 
   *#groups(groups: readonly GroupSample[], lagging: readonly OfGroup[]): PlainSteps<void> {
-    const { config } = this.#context;
+    const { config, metrics } = this.#context;
     const shown = groups.slice(0, config.get("metrics.max.group.partitions"));
-    yield* this.#each(catalog.groupMetrics, ["group"], shown.map((one) => [one.groupId, one]));
+    yield* this.#each(metrics.rows.group, ["group"], shown.map((one) => [one.groupId, one]));
     yield* this.#each(
       catalog.groupPartitionMetrics,
       ["group", "topic", "partition"],

@@ -6,6 +6,7 @@ import {
   replicationMetrics,
   transactionMetrics,
 } from "../../broker/metrics/catalog.ts";
+import { groupMetrics, partitionMetrics } from "../../broker/metrics/partition_catalog.ts";
 import * as catalog from "../../metrics/catalog.ts";
 import type { Metric } from "../../metrics/catalog.ts";
 
@@ -19,10 +20,10 @@ export const metricAreas: readonly (readonly [string, readonly Metric[]])[] = [
   ["Traffic by partition", catalog.partitionTraffic],
   ["Requests", [...catalog.requestMetrics, ...catalog.throttleMetrics]],
   ["Connections", catalog.connectionMetrics],
-  ["Partitions", catalog.partitionMetrics],
+  ["Partitions", partitionMetrics],
   ["Replication", replicationMetrics],
   ["Storage", catalog.storageMetrics],
-  ["Groups", [groupsByState!, ...catalog.groupMetrics, ...catalog.groupPartitionMetrics, ...groupCounts]],
+  ["Groups", [groupsByState!, ...groupMetrics, ...catalog.groupPartitionMetrics, ...groupCounts]],
   ["Transactions", transactionMetrics],
   ["Stream programs", programMetrics],
   ["Metadata quorum", catalog.quorumMetrics],

@@ -1,6 +1,7 @@
 /** Collects all metrics of a node on request. */
 
 import { brokerMetrics, viewOf } from "../../broker/metrics/catalog.ts";
+import { groupMetrics, partitionMetrics } from "../../broker/metrics/partition_catalog.ts";
 import type { Metric, Reading } from "../../metrics/catalog.ts";
 import { BrokerCounters } from "../../metrics/traffic.ts";
 import type { HttpCounters } from "../../http/gate.ts";
@@ -27,6 +28,7 @@ const RECOVERING = 1;
 const NO_COUNTERS = new BrokerCounters();
 
 export class NodeMetrics implements MetricsSource {
+  readonly rows = { partition: partitionMetrics, group: groupMetrics };
   readonly #node: ShownNode;
   readonly #clock: Clock;
   readonly #loopDelay: LoopDelay;

@@ -39,19 +39,11 @@ export function partitionOf(
     isReassigning: false,
     isOffline: false,
     damage: [],
-    replicas: 1,
-    inSync: 1,
-    leaderEpoch: 0,
     logStartOffset: 0,
     highWatermark: 0,
-    lastStableOffset: 0,
-    openTransactions: 0,
-    oldestTransactionSeconds: 0,
     hasLateTransaction: false,
     logEndOffset: 0,
     sizeBytes: 0,
-    segments: 1,
-    remote: null,
     traffic: { ...new Traffic(), ...traffic },
     followerLags: [],
     waitingFetches: 0,
@@ -67,7 +59,7 @@ export function groupOf(groupId: string, ...lags: number[]): GroupSample {
     lag,
     lagSeconds: lag < 0 ? -1 : lag,
   }));
-  return { groupId, state: "Stable", members: 1, generation: 1, partitions };
+  return { groupId, state: "Stable", members: 1, partitions };
 }
 
 const nobody: MetricsSource = {
@@ -75,6 +67,7 @@ const nobody: MetricsSource = {
   connections: () => ({ open: 0, opened: 0, refused: 0, protocolErrors: 0, logins: 0, failedLogins: 0 }),
   counters: () => new BrokerCounters(),
   partitions: () => [],
+  rows: { partition: [], group: [] },
   broker: () => [],
   groups: () => [],
   disks: () => [],

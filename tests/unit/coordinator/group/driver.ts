@@ -14,7 +14,7 @@ export const START_WALL_MS = 1_700_000_000_000;
 
 /** All offsets that groups have committed. */
 export function* committedOffsets(shard: GroupShard) {
-  for (const { groupId, offsets } of shard.summaries()) {
+  for (const { group: { groupId }, offsets } of shard.summaries()) {
     for (const [topic, partitions] of offsets) {
       for (const [partition, value] of partitions) yield { groupId, topic, partition, value };
     }
