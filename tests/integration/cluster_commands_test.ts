@@ -456,7 +456,7 @@ cluster("a removed node that starts again waits until it is let in", async () =>
 });
 
 cluster(
-  "doctor names a broker that sends clients to another one, and a controller that is silent",
+  "doctor names a broker that sends clients to another one, a silent controller and a partition without a leader",
   async () => {
     await using nodes = await startCluster();
     const advertised = bootstrapOf(nodes.node(2).address);
@@ -469,7 +469,12 @@ cluster(
       assert.match(stdout, /^ok +broker 2: /m);
       assert.match(stdout, /^ok +clock: /m);
     });
+    await run(nodes, "topic create single -p 3 --replication-factor 1");
     await nodes.kill(3);
-    await eventually(async () => assert.match((await run(nodes, "doctor")).stdout, /no contact with 3$/m));
+    await eventually(async () => {
+      const { stdout } = await run(nodes, "doctor");
+      assert.match(stdout, /no contact with 3$/m);
+      assert.match(stdout, /^wrong +leader of single-\d: none; its replicas on broker 3 /m);
+    });
   },
 );

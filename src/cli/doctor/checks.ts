@@ -3,6 +3,7 @@
 import { describeLogDirs, type LogDirDescription } from "../../client/admin/cluster.ts";
 import { damagedReplicas } from "../../client/admin/losses.ts";
 import type { ClusterOverview } from "../../client/admin/overview.ts";
+import { listTopics } from "../../client/admin/topics.ts";
 import type { Cluster } from "../../client/cluster.ts";
 import { humanBytes } from "../../core/amounts.ts";
 import { rangeText } from "../../log/damage/integrity.ts";
@@ -20,6 +21,7 @@ const MAX_LAG = 1_000;
 /** A node with a few hundred partitions and as many clients has more files open than this. */
 const MIN_OPEN_FILES = 4_096;
 const MAX_NAMED_STRAYS = 10;
+const MAX_NAMED_PARTITIONS = 20;
 
 export async function findingsOf(
   cluster: Cluster,
@@ -31,6 +33,7 @@ export async function findingsOf(
     ...await brokerFindings(cluster, overview),
     ...controllers(overview),
     partitions(overview),
+    ...await leaderless(cluster, overview),
     ...records(dirs),
     ...disks(dirs, overview),
     ...strays(dirs),
@@ -88,6 +91,21 @@ function partitions({ totals, quorum }: ClusterOverview): Finding {
   return quorum === null
     ? { status: "note", check, detail: "replica state is unknown without an active controller" }
     : { status: "ok", check, detail: `all ${totals.partitions} have a leader and all their replicas` };
+}
+
+/** Names the first partitions without a leader, and the brokers that had their records. */
+async function leaderless(cluster: Cluster, { totals }: ClusterOverview): Promise<Finding[]> {
+  if (totals.offline === 0) return [];
+  const found = (await listTopics(cluster)).flatMap(({ name, partitions }) =>
+    partitions.filter(({ leaderId }) => leaderId < 0).map(({ index, replicas }): Finding => ({
+      status: "wrong",
+      check: `leader of ${name}-${index}`,
+      detail:
+        `none; its replicas on ${replicas.length === 1 ? "broker" : "brokers"} ${replicas.join(", ")} are ` +
+        "down, out of date or on a lost disk",
+    }))
+  );
+  return found.slice(0, MAX_NAMED_PARTITIONS);
 }
 
 /** One finding for each range of offsets that a replica lacks. */
