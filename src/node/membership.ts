@@ -18,6 +18,8 @@ import { brokerRegistration } from "../protocol/messages/62_broker_registration.
 import { type ClusterFacts, type ClusterSearchOptions, findCluster, waitingLog } from "./cluster_search.ts";
 import { interBrokerListener } from "./peer_login.ts";
 import { type NodeNotes, readNotes } from "./node_notes.ts";
+import { createHash } from "node:crypto";
+import type { Uuid } from "../core/ids.ts";
 
 /** The node's place in its cluster, before its listeners are open. */
 export interface Membership {
@@ -222,4 +224,18 @@ export function settledConfig(
     settle("controller.quorum.auto.join.enable", "true");
   }
   return new BrokerConfig(statics);
+}
+
+/**
+ * The id of a cluster that starts from a list of controllers; undefined without one. Its nodes start at the same time
+ * and cannot ask each other, so each computes it from the list.
+ */
+export function clusterIdOfVoters(config: BrokerConfig): Uuid | undefined {
+  const voters = [...config.get("controller.quorum.voters")].sort().join();
+  if (voters === "") return undefined;
+  let attempt = 0;
+  return uuidFromRandom((length) => {
+    const digest = createHash("sha256").update(`${attempt++}:${voters}`).digest();
+    return new Uint8Array(digest.subarray(0, length));
+  });
 }

@@ -12,17 +12,21 @@ import type { DirectoryLock } from "../platform/disk.ts";
 import type { Address } from "../platform/network.ts";
 import { BrokerPart } from "./broker_part.ts";
 import { ClientListeners } from "./client_listeners.ts";
-import { clusterIdOfVoters } from "./cluster_id.ts";
+import { clusterIdOfVoters, findMembership, nodeIdOf, notesOf, settledConfig } from "./membership.ts";
 import { withoutItself } from "./bootstrap_self.ts";
-import { directoriesToNote, lockDirectories, nodeDirectories, openMetas } from "./directories.ts";
+import {
+  checkMetadataPlace,
+  directoriesToNote,
+  lockDirectories,
+  nodeDirectories,
+  openMetas,
+} from "./directories.ts";
 import { DiskBallast } from "./disk_ballast.ts";
 import { type GossipPart, startGossip } from "./gossip_part.ts";
 import { NodeHttp } from "./http/node_http.ts";
 import { tellIdleConfigs, tellLostNames } from "./idle_configs.ts";
-import { findMembership, nodeIdOf, notesOf, settledConfig } from "./membership.ts";
-import { checkMetadataPlace } from "./metadata_place.ts";
 import { NodeContext, type NodeOptions, type Undo } from "./node_context.ts";
-import { tellRemoval } from "./removal_notice.ts";
+import { PeerListener, QuorumPart, tellRemoval } from "./quorum_part.ts";
 import { writeNotes } from "./node_notes.ts";
 import { restoreMetas } from "./restore_metas.ts";
 import { NodeTls } from "./node_tls.ts";
@@ -30,7 +34,6 @@ import { warnOfFewFiles } from "./open_files.ts";
 import { warnOfOpenListeners } from "./open_listeners.ts";
 import { refuseOpenPeers, refuseUnmappedListeners } from "./protections.ts";
 import type { OwnClients } from "./own_clients.ts";
-import { PeerListener, QuorumPart } from "./quorum_part.ts";
 import type { NodeSchemaRegistry } from "./schema_registry.ts";
 
 export type { NodeOptions, WatchedParts } from "./node_context.ts";

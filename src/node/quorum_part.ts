@@ -21,6 +21,9 @@ import { bindController, type ConfiguredListener, controllerListener, endpointOf
 import { DRAIN_MS, type NodeContext, supportedFeatures } from "./node_context.ts";
 import { interBrokerListener } from "./peer_login.ts";
 import { QuorumMember } from "./quorum_member.ts";
+import type { NodeId } from "../core/ids.ts";
+import type { Logger } from "../core/logger.ts";
+import { isRemoved } from "../metadata/removed_nodes.ts";
 
 /** The listener of a combined node's controller that only its own broker can reach. */
 const IN_PROCESS_LISTENER = "IN_PROCESS";
@@ -166,4 +169,19 @@ export class QuorumPart {
       server.serve(IN_PROCESS_LISTENER, registry, { unlimited: true, principal: NODE });
     }
   }
+}
+
+/** Logs why a removed node waits, and how to admit it again. */
+export function tellRemoval(member: QuorumMember, id: NodeId, logger: Logger): void {
+  let wasRemoved = false;
+  const look = (image: QuorumMember["quorum"]["image"]) => {
+    const isOut = isRemoved(image, id);
+    if (isOut && !wasRemoved) {
+      const help = `stop it, start it with --join HOST:PORT, or run "sluice cluster remove ${id} --cancel"`;
+      logger.warn("this node was removed from its cluster and is waiting to be admitted again", { help });
+    }
+    wasRemoved = isOut;
+  };
+  look(member.quorum.image);
+  member.quorum.onImage(look);
 }

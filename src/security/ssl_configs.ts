@@ -3,7 +3,6 @@
 import type { BrokerConfigName, BrokerValues } from "../config/table.ts";
 import { messageOf, UsageError } from "../core/errors.ts";
 import { TLS_VERSIONS, type TlsMaterial, type TlsVersion } from "../platform/tls.ts";
-import { isOfTls13, opensslName } from "./certificates/cipher_suites.ts";
 import {
   type KeyWithChain,
   keyWithChain,
@@ -12,6 +11,9 @@ import {
   type StoreContent,
 } from "./certificates/key_store.ts";
 import { isPem } from "./certificates/pem.ts";
+
+/** The suites of TLS 1.3, whose names are the same everywhere. */
+const TLS13_SUITE = /^TLS_(AES|CHACHA20)_/;
 
 export type SslName = Extract<BrokerConfigName, `ssl.${string}`>;
 
@@ -122,4 +124,21 @@ function versionsAndCiphers(configs: SslConfigs): Pick<TlsMaterial, "minVersion"
     );
   }
   return { minVersion, maxVersion: allowed.at(-1) as TlsVersion, ciphers: suites.map(opensslName) };
+}
+
+/** Converts Java's name of a cipher suite to OpenSSL's. Other names are unchanged. */
+function opensslName(suite: string): string {
+  const match = /^TLS_(.+)_WITH_(.+)$/.exec(suite);
+  if (match === null) return suite;
+  const [, exchange = "", rest = ""] = match;
+  const cipher = rest
+    .replace(/^CHACHA20_POLY1305.*/, "CHACHA20_POLY1305")
+    .replace(/^AES_(128|256)_GCM_/, "AES$1_GCM_")
+    .replace(/^AES_(128|256)_CBC_/, "AES$1_");
+  // OpenSSL leaves out RSA as the only key exchange.
+  return (exchange === "RSA" ? cipher : `${exchange}_${cipher}`).replaceAll("_", "-");
+}
+
+function isOfTls13(suite: string): boolean {
+  return TLS13_SUITE.test(suite);
 }

@@ -37,3 +37,12 @@ export class StoreLayer implements ObjectStore {
     return this.below.removeFolder(prefix);
   }
 }
+
+/** The store of another cluster: writes and removals do nothing. */
+export class ReadOnlyStore extends StoreLayer {
+  override async put(): Promise<void> {}
+
+  override async remove(): Promise<void> {}
+
+  override async removeFolder(): Promise<void> {}
+}

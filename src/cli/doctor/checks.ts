@@ -10,7 +10,8 @@ import { rangeText } from "../../log/damage/integrity.ts";
 import type { CliContext } from "../context.ts";
 import { brokerFindings } from "./broker_checks.ts";
 import type { Finding } from "./finding.ts";
-import { programFindings } from "./program_checks.ts";
+import { listPrograms } from "../../admin/programs.ts";
+import { messageOf } from "../../core/errors.ts";
 
 /** Below this share of free space a disk is called full. */
 const FREE_SHARE = 0.1;
@@ -203,4 +204,22 @@ function openFiles({ platform }: CliContext): Finding {
       detail: `the limit is ${limit}; a broker needs ${MIN_OPEN_FILES} or more (ulimit -n)`,
     }
     : { status: "ok", check, detail: `the limit is ${limit}` };
+}
+
+/** Checks the stream programs that are deployed to the cluster. */
+async function programFindings(cluster: Cluster): Promise<Finding[]> {
+  try {
+    const { programs } = await listPrograms.run(cluster, {});
+    return programs.map(({ name, state, reason }): Finding => {
+      const check = `stream program ${name}`;
+      if (state !== "failing") return { status: state === "running" ? "ok" : "note", check, detail: state };
+      return {
+        status: "wrong",
+        check,
+        detail: `it is failing: ${reason}; see "sluice stream logs ${name}"`,
+      };
+    });
+  } catch (error) {
+    return [{ status: "note", check: "stream programs", detail: `cannot be checked: ${messageOf(error)}` }];
+  }
 }

@@ -1,7 +1,7 @@
 /** The routes of Confluent's schema registry. */
 
 import type { RegistryRequest } from "./request.ts";
-import { getServerId, getServerVersion } from "./metadata.ts";
+import { VERSION } from "../../core/version.ts";
 import * as schemas from "./schemas.ts";
 import * as settings from "./settings.ts";
 import * as subjects from "./subjects.ts";
@@ -82,4 +82,14 @@ export function findRoute(method: string, path: string): Match | readonly string
 function fits(pattern: readonly string[], parts: readonly string[]): boolean {
   return pattern.length === parts.length &&
     pattern.every((part, index) => part.startsWith("{") || part === parts[index]);
+}
+
+/** The clusters that Confluent's tools bind roles to. */
+function getServerId({ clusterId }: RegistryRequest): object {
+  const clusters = { "kafka-cluster": clusterId, "schema-registry-cluster": "schema-registry" };
+  return { id: "", scope: { path: [], clusters } };
+}
+
+function getServerVersion(): object {
+  return { version: VERSION, commitId: "" };
 }

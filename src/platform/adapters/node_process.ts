@@ -3,12 +3,10 @@
 import * as fs from "node:fs";
 import { availableParallelism, hostname } from "node:os";
 import { resolve } from "node:path";
-import process from "node:process";
 import { isatty, type ReadStream, type WriteStream } from "node:tty";
 import { BrokenPipeError, type InputStream, type OutputStream, type Process } from "../process.ts";
 import { codePagesRelease } from "./code_pages.ts";
 import { diskError, onDisk } from "./disk_errors.ts";
-import { ignoresHangup } from "./hangup.ts";
 import { startNodeAgain } from "./node_child.ts";
 import { ReadableSource } from "./readable_source.ts";
 import { writeOwnFile } from "./own_file.ts";
@@ -17,6 +15,7 @@ import { cpuUsed, memoryOf } from "./process_usage.ts";
 import { runtimeDescription } from "./runtime_name.ts";
 import { tellReady } from "./service_manager.ts";
 import { makeTemporaryDirectory } from "./temporary_directory.ts";
+import process from "node:process";
 
 /** Standard input, which is opened with the first read: it would keep the process alive. */
 class NodeInput implements InputStream {
@@ -119,4 +118,20 @@ export function nodeProcess(): Process {
     cpu: cpuUsed,
     codeRelease: codePagesRelease,
   };
+}
+
+/**
+ * Whether the process ignores SIGHUP, as nohup(1) starts it. Must be called before any listener for that signal is
+ * added, which would replace the inherited setting.
+ */
+function ignoresHangup(): boolean {
+  // Node resets the signals that it inherits. Shells note there which program they have started.
+  if (/(^|\/)nohup$/.test(process.env["_"] ?? "")) return true;
+  try {
+    const [, mask] = /^SigIgn:\s*([0-9a-f]+)$/m.exec(fs.readFileSync("/proc/self/status", "utf8"))!;
+    return (BigInt(`0x${mask}`) & 1n) === 1n;
+  } catch {
+    // Only Linux tells. Elsewhere too, nohup leaves no output on a terminal.
+    return !isatty(1) && !isatty(2);
+  }
 }

@@ -1,6 +1,11 @@
 /** SASL PLAIN (RFC 4616): one token with the user's name and password. */
 
 import { refused, type SaslExchange, type SaslStep } from "./exchange.ts";
+import { createHash, timingSafeEqual } from "node:crypto";
+import type { JaasEntry } from "./jaas.ts";
+
+/** The users that a JAAS line of Kafka's PlainLoginModule lists: `user_alice="..."` is alice's password. */
+const USER_PREFIX = "user_";
 
 /** Checks the password of a user. */
 export type CheckPassword = (user: string, password: string) => boolean | Promise<boolean>;
@@ -34,4 +39,25 @@ export function plainExchange(check: CheckPassword): SaslExchange {
       return typeof isRight === "boolean" ? decide(isRight) : isRight.then(decide);
     },
   };
+}
+
+export function hasPlainUsers({ options }: JaasEntry): boolean {
+  return [...options.keys()].some((name) => name.startsWith(USER_PREFIX));
+}
+
+/** Whether `entry` has this password for this user, compared in constant time. */
+export function isPlainUser({ options }: JaasEntry, user: string, password: string): boolean {
+  const wanted = options.get(`${USER_PREFIX}${user}`);
+  const isSame = isSamePassword(wanted ?? "", password);
+  return wanted !== undefined && isSame;
+}
+
+/** Compares two strings in constant time. */
+export function isSamePassword(one: string, other: string): boolean {
+  return timingSafeEqual(digest(one), digest(other));
+}
+
+/** Hashes of equal length, as the comparison needs. */
+function digest(text: string): Uint8Array {
+  return createHash("sha256").update(text).digest();
 }

@@ -4,17 +4,17 @@
  */
 
 import { createHash } from "node:crypto";
-
 import { DecodeError, messageOf } from "../../core/errors.ts";
 import { backoffMs } from "../../platform/backoff.ts";
 import type { Http } from "../../platform/http.ts";
 import { bodyOf, checkEnd } from "../../platform/http_body.ts";
 import type { Clock, Random, Timers } from "../../platform/platform.ts";
 import { StoreError } from "../object_store.ts";
-import { amazonUrl, DEFAULT_REGION } from "./amazon.ts";
 import type { CredentialFinder } from "./credentials.ts";
 import { encodeKey, encodeQuery, signedHeaders } from "./signature.ts";
 import { elementsIn } from "./xml.ts";
+
+const DEFAULT_REGION = "us-east-1";
 
 export interface S3ClientOptions {
   readonly http: Pick<Http, "fetch" | "receive">;
@@ -258,4 +258,9 @@ interface Failure {
   readonly isRetriable: boolean;
   /** The least pause before it. */
   readonly pauseMs?: number;
+}
+
+/** The URL of S3 in a region; China has a domain of its own. */
+function amazonUrl(region: string): string {
+  return `https://s3.${region}.amazonaws.com${region.startsWith("cn-") ? ".cn" : ""}`;
 }
