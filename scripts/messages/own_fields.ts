@@ -25,8 +25,27 @@ export const exactIntegers: readonly string[] = [
 const fullLogDirs = "/** Our own: directories whose disk is nearly full. */";
 const machine = "/** Our own: the machine of the broker; empty when unknown. */";
 
+/** The short form of a share partition's state. */
+const checkpoint = [
+  "/** Our own: the ranges list unfinished records instead of finished ones (coordinator/share/types.ts). */",
+  'checkpoint: struct("0+", {',
+  '  endOffset: int64("0+"),',
+  '  dueMs: int64("0+"),',
+  '  dueOffset: int64("0+"),',
+  '}, { nullable: "0+", default: null, tag: OWN_TAGS }),',
+];
+const reason = [
+  "/** Our own: why the worker releases or rejects these records, for their dead letters. */",
+  'reason: string("0+", { nullable: "0+", default: null, tag: OWN_TAGS }),',
+];
+
 /** The fields that only nodes of Sluice know, by the path of the structure that they end. */
 export const ownFields: Readonly<Record<string, readonly string[]>> = {
+  "ShareFetchRequest.topics.partitions.acknowledgementBatches": reason,
+  "ShareAcknowledgeRequest.topics.partitions.acknowledgementBatches": reason,
+  "ReadShareGroupStateResponse.results.partitions": checkpoint,
+  "WriteShareGroupStateRequest.topics.partitions": checkpoint,
+  ShareSnapshotValue: checkpoint,
   FetchRequest: [
     "/** Our own: a node that follows the metadata also requests the keys of gossip. */",
     'wantsGossipKeys: bool("12+", { default: false, tag: OWN_TAGS }),',

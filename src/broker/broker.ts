@@ -48,6 +48,7 @@ import { OtherReplicas } from "./repair/other_replicas.ts";
 import { ReplicaManager } from "./replica_manager.ts";
 import { Replication } from "./replication/replication.ts";
 import { SchemaChecks } from "./schema_checks.ts";
+import { Shares } from "./shares/shares.ts";
 import type { Tiering, TieringServices } from "./tiering/tiering.ts";
 import { TopicDescriptions } from "./topic_descriptions.ts";
 import { TransactionCoordinator } from "./transactions/transaction_coordinator.ts";
@@ -148,6 +149,10 @@ export class Broker {
     const markerPeers = this.#newPeers("markers", metadata);
     const verifierPeers = this.#newPeers("transactions", metadata);
     const repairPeers = this.#newPeers("repair", metadata);
+    const sharePeers = {
+      states: this.#newPeers("share-state", metadata),
+      records: this.#newPeers("shares", metadata),
+    };
     const isPeerAlive = (id: NodeId) => isAlive(metadata.image, id);
     this.#damaged = new DamagedReplicas({
       ...{ logger, clock, timers, logs: options.logs, isAlive: isPeerAlive },
@@ -157,7 +162,7 @@ export class Broker {
         this.#assignments.tell(partition);
       },
     });
-    this.#context = this.#newContext({ metadata, channel, replicas, markerPeers, verifierPeers });
+    this.#context = this.#newContext({ metadata, channel, replicas, markerPeers, verifierPeers, sharePeers });
     this.#publisher = new MetadataPublisher({
       context: this.#context,
       epoch: () => this.epoch,
@@ -183,7 +188,7 @@ export class Broker {
     const tellController = () => this.#lifecycle?.tell();
     const services = { nodeId, config, logger, platform, replicas, metadata, isInTouch, tellController };
     this.#parts.list = this.#listParts(
-      [markerPeers, verifierPeers, repairPeers],
+      [markerPeers, verifierPeers, repairPeers, sharePeers.states, sharePeers.records],
       options.tiering?.(services),
     );
     this.handlers = brokerHandlers(this.#context).map((one) => this.#context.quotas.measured(one));
@@ -194,6 +199,7 @@ export class Broker {
   #listParts(allPeers: readonly Peers[], tiering: Tiering | undefined): Part[] {
     const { channel, replicas, groups, transactions, autoTopics, metadata, logMoves, rates, diskGuard } =
       this.#context;
+    const { shares } = this.#context;
     const { isr, fetchers } = this.#replication;
     return [
       { stop: () => channel.close() },
@@ -202,9 +208,12 @@ export class Broker {
       groups.shards,
       groups,
       transactions.shards,
+      shares.coordinator.shards,
+      shares.coordinator,
       autoTopics,
       // The parts above are ready for an image before requests see it.
       { onMetadata: (_, image) => metadata.publish(image), stop: () => metadata.close() },
+      shares,
       {
         onMetadata: ({ brokers }) => this.#replication.onBrokers(brokers),
         onIsrWish: (partition) => isr.onWish(partition),
@@ -243,12 +252,13 @@ export class Broker {
   }
 
   /** The context of the handlers. */
-  #newContext({ metadata, channel, replicas, markerPeers, verifierPeers }: {
+  #newContext({ metadata, channel, replicas, markerPeers, verifierPeers, sharePeers }: {
     readonly metadata: MetadataCache;
     readonly channel: ControllerChannel;
     readonly replicas: ReplicaManager;
     readonly markerPeers: Peers;
     readonly verifierPeers: Peers;
+    readonly sharePeers: { readonly states: Peers; readonly records: Peers };
   }): BrokerContext {
     const { nodeId, platform, config, logger, logs, ...options } = this.#options;
     const { clock, timers } = platform;
@@ -278,6 +288,9 @@ export class Broker {
       autoTopics,
       diskGuard,
       groups: new GroupCoordinator({ config, logger, ...platform, metadata, replicas, autoTopics }),
+      get shares() {
+        return shares;
+      },
       producerIds,
       transactions: new TransactionCoordinator({
         ...{ nodeId, config, logger, metadata, replicas, autoTopics, producerIds },
@@ -298,6 +311,7 @@ export class Broker {
       advertised: options.advertised,
       checkConfigs: options.checkConfigs ?? (() => Promise.resolve(null)),
     };
+    const shares: Shares = new Shares(context, sharePeers);
     return context;
   }
 

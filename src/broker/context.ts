@@ -20,6 +20,7 @@ import type { DamagedReplicas } from "./repair/damaged_replicas.ts";
 import type { ReplicaManager } from "./replica_manager.ts";
 import type { RegisteredSchemas } from "../schemas/registered.ts";
 import type { SchemaChecks } from "./schema_checks.ts";
+import type { Shares } from "./shares/shares.ts";
 import type { TopicDescriptions } from "./topic_descriptions.ts";
 import type { TransactionCoordinator } from "./transactions/transaction_coordinator.ts";
 
@@ -42,6 +43,7 @@ export interface BrokerContext {
   readonly channel: ControllerChannel;
   readonly autoTopics: AutoTopics;
   readonly groups: GroupCoordinator;
+  readonly shares: Shares;
   readonly diskGuard: DiskGuard;
   readonly producerIds: ProducerIds;
   readonly transactions: TransactionCoordinator;

@@ -10,10 +10,24 @@ export function throttledReplicas(value: ConfigValue): string | null {
   return "expected the literal '*' or a list of [partitionId]:[brokerId] pairs";
 }
 
+const BY_DURATION = /^by_duration:P(?=.)(?:(\d+)D)?(?:T(?=.)(?:(\d+)H)?(?:(\d+)M)?(?:(\d+(?:\.\d+)?)S)?)?$/;
+
+/** The duration in a value `by_duration:PnDTnHnMn.nS`, in milliseconds. */
+export function isoDurationMs(value: string): number {
+  const [days = 0, hours = 0, minutes = 0, seconds = 0] = BY_DURATION.exec(value)!.slice(1).map((n) =>
+    Number(n ?? 0)
+  );
+  return Math.round((((days * 24 + hours) * 60 + minutes) * 60 + seconds) * 1000);
+}
+
+/** Internal topics take no dead letters (KIP-1191). */
+export function deadLetterTopic(value: ConfigValue): string | null {
+  return String(value).startsWith("__") ? "DLQ topic name must not start with '__'" : null;
+}
+
 /** The start position of a share group: a name, or an ISO 8601 duration before now (KIP-932, KIP-1106). */
 export function shareOffsetReset(value: ConfigValue): string | null {
-  const duration = /^by_duration:P(?=.)(\d+D)?(T(?=.)(\d+H)?(\d+M)?(\d+(\.\d+)?S)?)?$/;
-  if (value === "latest" || value === "earliest" || duration.test(String(value))) return null;
+  if (value === "latest" || value === "earliest" || BY_DURATION.test(String(value))) return null;
   return "expected latest, earliest or by_duration:PnDTnHnMn.nS";
 }
 

@@ -4,11 +4,13 @@
 export const OFFSETS_TOPIC = "__consumer_offsets";
 /** The state of transactions. */
 export const TRANSACTIONS_TOPIC = "__transaction_state";
+/** The states of records in share groups. */
+export const SHARE_STATE_TOPIC = "__share_group_state";
 
 const internalTopics: ReadonlySet<string> = new Set([
   OFFSETS_TOPIC,
   TRANSACTIONS_TOPIC,
-  "__share_group_state",
+  SHARE_STATE_TOPIC,
 ]);
 
 /** Whether Kafka marks a topic as internal. */

@@ -13,7 +13,7 @@ export const KRAFT_VERSION = "kraft.version";
 export const TRANSACTION_VERSION = "transaction.version";
 const GROUP_VERSION = "group.version";
 export const ELIGIBLE_LEADER_REPLICAS_VERSION = "eligible.leader.replicas.version";
-const SHARE_VERSION = "share.version";
+export const SHARE_VERSION = "share.version";
 const STREAMS_VERSION = "streams.version";
 
 /** The `metadata.version` levels that this program distinguishes: "<release>-IV<n>". */
@@ -64,7 +64,7 @@ export const SUPPORTED_FEATURES: ReadonlyMap<string, FeatureRange> = new Map([
  * Features that are hidden from clients: nodes support them, so that Kafka's directories can be taken over, but do
  * not serve them yet.
  */
-export const UNSERVED_FEATURES: ReadonlySet<string> = new Set([SHARE_VERSION, STREAMS_VERSION]);
+export const UNSERVED_FEATURES: ReadonlySet<string> = new Set([STREAMS_VERSION]);
 
 /** The levels that a new cluster starts with, as Kafka 4.4's format step writes them, in its order. */
 export const BOOTSTRAP_FEATURES: readonly (readonly [name: string, level: number])[] = [

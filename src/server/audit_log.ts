@@ -93,6 +93,12 @@ const changes: Readonly<Record<number, Changed>> = {
   64: ({ brokerId }, response) => done([response], () => `broker ${brokerId}`),
   80: ({ voterId }, response) => done([response], () => `voter ${voterId}`),
   81: ({ voterId }, response) => done([response], () => `voter ${voterId}`),
+  91: ({ groupId }, { responses }) => {
+    const topics = responses.map((topic: { topicName: string }) => ({ ...topic, name: topic.topicName }));
+    return partitions(null, { topics }).map((partition) => `${partition} of ${groupId}`);
+  },
+  92: ({ groupId }, { responses }) =>
+    done(responses, ({ topicName }: Item & { topicName: string }) => `${topicName} of ${groupId}`),
 };
 
 const MAX_LINES_PER_SECOND = 20;

@@ -11,6 +11,7 @@ import type { Clock } from "../platform/platform.ts";
 import { fetch, type FetchRequest, type FetchResponse } from "../protocol/messages/01_fetch.ts";
 import { produce, type ProduceRequest } from "../protocol/messages/00_produce.ts";
 import { writeTxnMarkers } from "../protocol/messages/27_write_txn_markers.ts";
+import { shareFetch } from "../protocol/messages/78_share_fetch.ts";
 import type { Api } from "../protocol/schema.ts";
 import { NODE } from "../security/principal.ts";
 import type { QuotaEntity } from "../security/quota/limits.ts";
@@ -108,7 +109,7 @@ export class ClientQuotas {
     );
     const waitForBytesMs = api.key === produce.key
       ? this.produced.record(client, sentBytes, nowMs)
-      : api.key === fetch.key
+      : api.key === fetch.key || api.key === shareFetch.key
       ? this.consumed.record(client, consumedBytes(body as FetchResponse), nowMs)
       : 0;
     // The handler may have set a throttle time, too: the controller has quotas of its own.

@@ -23,4 +23,11 @@ export const defaultGroupConfig: GroupConfig = {
     heartbeatIntervalMs: () => 5_000,
     assignmentIntervalMs: () => 1_000,
   },
+  share: {
+    maxSize: 200,
+    stateTimeoutMs: 30_000,
+    sessionTimeoutMs: () => 45_000,
+    heartbeatIntervalMs: () => 5_000,
+    assignmentIntervalMs: () => 1_000,
+  },
 };

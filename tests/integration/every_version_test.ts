@@ -21,8 +21,8 @@ const waiting = new Set([11, 14]);
 const notServed = [
   // Only nodes ask controllers.
   ...[52, 53, 54, 56, 58, 59, 62, 63, 67, 70, 73, 82],
-  // Metrics of clients, share groups and streams groups.
-  ...[71, 72, 76, 77, 78, 79, 83, 84, 85, 86, 87, 88, 89, 90, 91, 92, 93],
+  // Metrics of clients and streams groups.
+  ...[71, 72, 88, 89, 93],
 ];
 
 function byVersion(): Map<string, GoldenExchange[]> {

@@ -1,6 +1,6 @@
 /**
- * Share groups (KIP-932) and streams groups (KIP-1071) that Kafka left in its directory, and records of types that came
- * after it: all of them stay as they are, and nobody else gets the ids of the groups.
+ * Streams groups (KIP-1071) that Kafka left in its directory, and records of types that came after it: all of them stay
+ * as they are, and nobody else gets the ids of the groups.
  */
 
 import assert from "node:assert/strict";
@@ -13,7 +13,6 @@ import { joinGroup } from "../../src/protocol/messages/11_join_group.ts";
 import { describeGroups } from "../../src/protocol/messages/15_describe_groups.ts";
 import { listGroups } from "../../src/protocol/messages/16_list_groups.ts";
 import { deleteGroups } from "../../src/protocol/messages/42_delete_groups.ts";
-import { shareGroupMetadataKey, shareGroupMetadataValue } from "../../src/protocol/records/share_group.ts";
 import {
   streamsGroupMetadataKey,
   streamsGroupMetadataValue,
@@ -35,9 +34,9 @@ function stored<M extends Message>(prefix: number, message: M, body: Encodable<M
   return writer.toBytes();
 }
 
-const shareGroup = (groupId: string) => ({
-  key: stored(11, shareGroupMetadataKey, { groupId }),
-  value: stored(0, shareGroupMetadataValue, { epoch: 3, metadataHash: 0n }),
+const streamsGroup = (groupId: string) => ({
+  key: stored(17, streamsGroupMetadataKey, { groupId }),
+  value: stored(0, streamsGroupMetadataValue, { epoch: 3, metadataHash: 0n, validatedTopologyEpoch: 0 }),
 });
 
 /** The key of a record that has nothing but its group, or its group and its member. */
@@ -51,15 +50,10 @@ function keyOf(type: number, ...names: string[]): Uint8Array {
 const anything = new Uint8Array([0, 0, 0, 0]);
 
 const records = [
-  shareGroup("workers"),
-  { key: keyOf(15, "workers"), value: anything },
-  shareGroup("busy"),
-  { key: keyOf(10, "busy", "m"), value: anything },
-  shareGroup("unused"),
-  {
-    key: stored(17, streamsGroupMetadataKey, { groupId: "app" }),
-    value: stored(0, streamsGroupMetadataValue, { epoch: 3, metadataHash: 0n, validatedTopologyEpoch: 0 }),
-  },
+  streamsGroup("busy"),
+  { key: keyOf(19, "busy", "m"), value: anything },
+  streamsGroup("unused"),
+  streamsGroup("app"),
   { key: keyOf(99, "later"), value: anything },
 ];
 
@@ -131,24 +125,22 @@ Deno.test("groups that are not served yet are kept, named and protected, over co
     assert.deepEqual(await listed(client), [
       "any classic Empty ",
       "app streams Empty streams",
-      "busy share Stable share",
-      "unused share Empty share",
-      "workers share Empty share",
+      "busy streams Stable streams",
+      "unused streams Empty streams",
     ]);
-    for (const group of ["workers", "busy", "app"]) {
+    for (const group of ["busy", "app"]) {
       assert.equal(await join(client, group), ErrorCode.INCONSISTENT_GROUP_PROTOCOL, group);
     }
-    assert.equal(await commit(client, "workers"), ErrorCode.GROUP_ID_NOT_FOUND);
+    assert.equal(await commit(client, "busy"), ErrorCode.UNKNOWN_MEMBER_ID);
     assert.equal(
       await commit(client, "app"),
       ErrorCode.NONE,
       "an administrator sets the offsets of a stopped application",
     );
-    const described = await client.send(describeGroups, 6, { groups: ["workers"] });
-    assert.equal(described.groups[0]!.errorMessage, "Group workers is not a classic group.");
-    const { results } = await client.send(deleteGroups, 3, { groupsNames: ["workers", "busy"] });
+    const described = await client.send(describeGroups, 6, { groups: ["app"] });
+    assert.equal(described.groups[0]!.errorMessage, "Group app is not a classic group.");
+    const { results } = await client.send(deleteGroups, 3, { groupsNames: ["busy"] });
     assert.deepEqual(results.map(({ errorCode }) => errorCode), [
-      ErrorCode.GROUP_DELETION_FAILED,
       ErrorCode.NON_EMPTY_GROUP,
     ]);
     // Commits of others make the log worth compacting.
@@ -160,12 +152,12 @@ Deno.test("groups that are not served yet are kept, named and protected, over co
     line.includes("unsupported record types; they are kept but ignored")
   );
   assert.equal(said.length, 2, "one line for each start");
-  const { shareGroups, streamsGroups, recordTypes } = JSON.parse(said[0]!);
-  assert.deepEqual([shareGroups, streamsGroups, recordTypes], ["busy, unused, workers", "app", "99"]);
+  const { streamsGroups, recordTypes } = JSON.parse(said[0]!);
+  assert.deepEqual([streamsGroups, recordTypes], ["app, busy, unused", "99"]);
 
   using client = await WireClient.connect(broker.address);
   const { results } = await client.send(deleteGroups, 3, { groupsNames: ["unused", "app"] });
   assert.deepEqual(results.map(({ errorCode }) => errorCode), [ErrorCode.NONE, ErrorCode.NONE]);
   assert.equal(await join(client, "unused"), ErrorCode.MEMBER_ID_REQUIRED);
-  assert.equal((await listed(client)).length, 4, "any, unused, busy and workers");
+  assert.equal((await listed(client)).length, 3, "any, unused and busy");
 });

@@ -207,6 +207,7 @@ test("api versions: features are those of protocols that are served", async (cli
   const { supportedFeatures, finalizedFeatures } = await client.send(apiVersions, 4, software);
   const served = [
     ...["eligible.leader.replicas.version", "group.version", "kraft.version", "metadata.version"],
+    "share.version",
     "transaction.version",
   ];
   for (const features of [supportedFeatures, finalizedFeatures]) {

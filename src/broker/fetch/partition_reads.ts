@@ -16,9 +16,14 @@ import type { FetchedPartition } from "./session.ts";
 import type { Partition } from "../partition.ts";
 import type { FetchReader } from "./readers.ts";
 
+type Reader = Pick<
+  FetchReader,
+  "isReplica" | "mayReadFollowers" | "readCommitted" | "endOf" | "onFetch" | "onAhead" | "detour"
+>;
+
 /** The reader, its position and its limits. */
 export interface PartitionReadOptions {
-  readonly reader: FetchReader;
+  readonly reader: Reader;
   /** The replica that is here, led or not. */
   readonly replica: Partition | undefined;
   readonly maxBytes: number;
@@ -102,7 +107,7 @@ export function readPartition(
 function isStored(
   { tier }: Partition,
   { fetchOffset }: FetchedPartition,
-  { isReplica }: FetchReader,
+  { isReplica }: Reader,
 ): boolean {
   return !isReplica && tier?.mayHold(fetchOffset) === true;
 }
@@ -152,7 +157,7 @@ function servingReplica(
 
 function finish(
   partition: Partition,
-  reader: FetchReader,
+  reader: Reader,
   read: ReadRecords | ReadRefused,
   wanted: FetchedPartition,
 ): PartitionRead {
@@ -193,7 +198,7 @@ function outOfRange(partition: Partition, { currentLeaderEpoch, fetchOffset }: F
 
 function describe(
   partition: Partition,
-  reader: FetchReader,
+  reader: Reader,
   records: RecordsSource | null = null,
 ): PartitionRead {
   return {

@@ -1,14 +1,62 @@
 /** The configs of the group coordinator and of its groups. */
 
 import type { BrokerConfig, Overrides } from "../../config/broker_config.ts";
-import { groupTable } from "../../config/table.ts";
+import type { Definition, ValueOf } from "../../config/definition.ts";
+import { type BrokerConfigName, groupTable } from "../../config/table.ts";
 import { parseValue } from "../../config/values.ts";
-import type { GroupConfig } from "../../coordinator/group/types.ts";
+import type { GroupConfig, GroupTimes } from "../../coordinator/group/types.ts";
 
-type ConsumerConfigName =
-  | "consumer.session.timeout.ms"
-  | "consumer.heartbeat.interval.ms"
-  | "consumer.assignment.interval.ms";
+type GroupConfigName = keyof typeof groupTable;
+
+type Limits = readonly [min: BrokerConfigName, max: BrokerConfigName];
+
+/** The broker's config for groups that do not set their own, and its limits for those that do. */
+const ofBroker: Partial<Record<GroupConfigName, readonly [BrokerConfigName, Limits?]>> = {
+  "consumer.session.timeout.ms": ["group.consumer.session.timeout.ms"],
+  "consumer.heartbeat.interval.ms": ["group.consumer.heartbeat.interval.ms"],
+  "consumer.assignment.interval.ms": ["group.consumer.assignment.interval.ms"],
+  "share.session.timeout.ms": ["group.share.session.timeout.ms", [
+    "group.share.min.session.timeout.ms",
+    "group.share.max.session.timeout.ms",
+  ]],
+  "share.heartbeat.interval.ms": ["group.share.heartbeat.interval.ms", [
+    "group.share.min.heartbeat.interval.ms",
+    "group.share.max.heartbeat.interval.ms",
+  ]],
+  "share.assignment.interval.ms": ["group.share.assignment.interval.ms", [
+    "group.share.min.assignment.interval.ms",
+    "group.share.max.assignment.interval.ms",
+  ]],
+  "share.record.lock.duration.ms": ["group.share.record.lock.duration.ms", [
+    "group.share.min.record.lock.duration.ms",
+    "group.share.max.record.lock.duration.ms",
+  ]],
+  "share.delivery.count.limit": ["group.share.delivery.count.limit", [
+    "group.share.min.delivery.count.limit",
+    "group.share.max.delivery.count.limit",
+  ]],
+  "share.partition.max.record.locks": ["group.share.partition.max.record.locks", [
+    "group.share.min.partition.max.record.locks",
+    "group.share.max.partition.max.record.locks",
+  ]],
+};
+
+/** A group's own config, or else that of the broker, or else the default. */
+export function groupValue<Name extends GroupConfigName>(
+  { config, overrides }: { readonly config: BrokerConfig; readonly overrides: Overrides | undefined },
+  name: Name,
+): ValueOf<(typeof groupTable)[Name]> {
+  type Value = ValueOf<(typeof groupTable)[Name]>;
+  const definition: Definition = groupTable[name];
+  const text = overrides?.get(name);
+  const parsed = text === undefined ? undefined : parseValue(name, definition, text);
+  const [fallback, limits] = ofBroker[name] ?? [];
+  if (!parsed?.ok) return (fallback === undefined ? definition.fallback : config.get(fallback)) as Value;
+  if (limits === undefined) return parsed.value as Value;
+  // The limits may have changed since the group's config was accepted.
+  const [min, max] = limits.map((limit) => config.get(limit) as number);
+  return Math.min(Math.max(parsed.value as number, min!), max!) as Value;
+}
 
 /** Settings of a shard's groups beside the broker's configs. */
 interface ShardSettings {
@@ -20,13 +68,14 @@ interface ShardSettings {
 /** The settings of a shard's groups. */
 export function groupConfigOf(config: BrokerConfig, settings: ShardSettings = {}): GroupConfig {
   const { overridesOf = () => undefined, maxRecordBytes = () => config.get("message.max.bytes") } = settings;
-  /** A group's own config, or that of the broker. */
-  const ofGroup =
-    (name: ConsumerConfigName, ofBroker: `group.${ConsumerConfigName}`) => (groupId: string) => {
-      const text = overridesOf(groupId)?.get(name);
-      const parsed = text === undefined ? undefined : parseValue(name, groupTable[name], text);
-      return parsed?.ok ? parsed.value as number : config.get(ofBroker);
+  const timesOf = (type: "consumer" | "share"): GroupTimes => {
+    const groupOf = (groupId: string) => ({ config, overrides: overridesOf(groupId) });
+    return {
+      sessionTimeoutMs: (groupId) => groupValue(groupOf(groupId), `${type}.session.timeout.ms`),
+      heartbeatIntervalMs: (groupId) => groupValue(groupOf(groupId), `${type}.heartbeat.interval.ms`),
+      assignmentIntervalMs: (groupId) => groupValue(groupOf(groupId), `${type}.assignment.interval.ms`),
     };
+  };
   const policy = config.get("group.consumer.migration.policy").toLowerCase();
   return {
     consumer: {
@@ -37,12 +86,12 @@ export function groupConfigOf(config: BrokerConfig, settings: ShardSettings = {}
         down: ["downgrade", "bidirectional"].includes(policy),
       },
       patternRefreshMs: config.get("group.consumer.regex.refresh.interval.ms"),
-      sessionTimeoutMs: ofGroup("consumer.session.timeout.ms", "group.consumer.session.timeout.ms"),
-      heartbeatIntervalMs: ofGroup("consumer.heartbeat.interval.ms", "group.consumer.heartbeat.interval.ms"),
-      assignmentIntervalMs: ofGroup(
-        "consumer.assignment.interval.ms",
-        "group.consumer.assignment.interval.ms",
-      ),
+      ...timesOf("consumer"),
+    },
+    share: {
+      maxSize: config.get("group.share.max.size"),
+      stateTimeoutMs: config.get("group.share.initialize.retry.interval.ms"),
+      ...timesOf("share"),
     },
     minSessionTimeoutMs: config.get("group.min.session.timeout.ms"),
     maxSessionTimeoutMs: config.get("group.max.session.timeout.ms"),

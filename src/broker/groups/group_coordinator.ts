@@ -89,11 +89,11 @@ export class GroupCoordinator {
   #tellKept(): void {
     const shards = [...this.shards];
     if (this.shards.isIncomplete || shards.some(({ isLoaded }) => !isLoaded)) return;
-    const groups = shards.flatMap(({ shard }) => [...shard.keptGroups]);
-    const namesOf = (wanted: string) =>
-      groups.filter(({ type }) => type === wanted).map(({ groupId }) => groupId).sort();
+    const streamsGroups = shards.flatMap(({ shard }) =>
+      Array.from(shard.keptGroups, ({ groupId }) => groupId)
+    ).sort();
     const types = [...new Set(shards.flatMap(({ unknownTypes }) => [...unknownTypes]))].sort((a, b) => a - b);
-    const kept = { shareGroups: namesOf("share"), streamsGroups: namesOf("streams"), recordTypes: types };
+    const kept = { streamsGroups, recordTypes: types };
     const found = Object.entries(kept).filter(([, names]) => names.length > 0);
     const said = Object.fromEntries(found.map(([what, names]) => [what, shortened(names)]));
     const text = JSON.stringify(said);

@@ -5,10 +5,8 @@
 
 import { ByteReader, ByteWriter } from "../../core/bytes.ts";
 import { DecodeError } from "../../core/errors.ts";
-import {
-  type ConsumerGroupRecord,
-  consumerRecordTypes,
-} from "../../coordinator/group/consumer/record_types.ts";
+import { consumerRecordTypes } from "../../coordinator/group/consumer/record_types.ts";
+import { shareRecordTypes } from "../../coordinator/group/share/records.ts";
 import { NO_BYTES } from "../../coordinator/group/classic_group.ts";
 import type { KeptRecord } from "../../coordinator/group/kept_groups.ts";
 import type { GroupRecord } from "../../coordinator/group/types.ts";
@@ -46,71 +44,51 @@ function encode<M extends Message>(
   return writer.written;
 }
 
-/** The types of records that are kept but not served, by Kafka's numbers: each key starts with the group id. */
-const keptRecords: Readonly<
-  Record<number, Pick<KeptRecord, "groupType"> & { readonly of?: "member" | "state" }>
-> = {
-  10: { groupType: "share", of: "member" },
-  11: { groupType: "share" },
-  12: { groupType: "share" },
-  13: { groupType: "share", of: "member" },
-  14: { groupType: "share", of: "member" },
-  15: { groupType: "share", of: "state" },
-  17: { groupType: "streams" },
-  18: { groupType: "streams" },
-  19: { groupType: "streams", of: "member" },
-  20: { groupType: "streams" },
-  21: { groupType: "streams", of: "member" },
-  22: { groupType: "streams", of: "member" },
-  23: { groupType: "streams" },
-};
+/** The types of the records of streams groups, by Kafka's numbers: each key starts with the group id. */
+const KEPT_TYPES = { first: 17, last: 23, ofMembers: [19, 21, 22] };
 
 /** The bytes are copied: those of the record are views of a part of the log. */
 function keptRecordOf(key: Uint8Array, value: Uint8Array | null): KeptRecord | null {
   const reader = new ByteReader(key);
-  const kept = keptRecords[reader.readInt16()];
-  if (kept === undefined) return null;
-  const { groupType, of } = kept;
+  const prefix = reader.readInt16();
+  if (prefix < KEPT_TYPES.first || prefix > KEPT_TYPES.last) return null;
   return {
     type: "kept",
-    groupType,
     key: { groupId: reader.readString() },
-    memberId: of === "member" ? reader.readString() : null,
-    hasState: of === "state",
+    memberId: KEPT_TYPES.ofMembers.includes(prefix) ? reader.readString() : null,
     keyBytes: key.slice(),
     value: value === null ? null : NO_BYTES,
   };
 }
 
-const consumerTypes = new Map<number, ConsumerGroupRecord["type"]>(
-  (Object.keys(consumerRecordTypes) as ConsumerGroupRecord["type"][])
-    .map((type) => [consumerRecordTypes[type].prefix, type]),
+/** The messages of a type of record whose key and value have only version 0. */
+interface RecordType {
+  readonly prefix: number;
+  readonly key: Message;
+  readonly value: Message;
+}
+
+const recordTypes = { ...consumerRecordTypes, ...shareRecordTypes };
+const typesByPrefix = new Map<number, RecordType & { readonly type: string }>(
+  Object.entries(recordTypes).map(([type, messages]) => [messages.prefix, { ...messages, type }]),
 );
 
-function encodeConsumerRecord({ type, key, value }: ConsumerGroupRecord): KeyValue {
-  const record = consumerRecordTypes[type];
-  // Which key and value belong to a type is settled by the types of the records.
-  const part = (writer: ByteWriter, prefix: number, message: Message, body: unknown) =>
-    encode(writer, prefix, message, 0, body as never);
+/** The bytes are valid until the next record is encoded. The caller knows that key and value belong to the type. */
+export function encodeRecord(type: RecordType, { key, value }: { key: unknown; value: unknown }): KeyValue {
   return {
-    key: part(keys, record.prefix, record.key, key),
-    value: value === null ? null : part(values, 0, record.value, value),
+    key: encode(keys, type.prefix, type.key, 0, key as never),
+    value: value === null ? null : encode(values, 0, type.value, 0, value as never),
   };
 }
 
-function decodeConsumerRecord(
-  prefix: number,
-  key: ByteReader,
-  value: Uint8Array | null,
-): ConsumerGroupRecord | null {
-  const type = consumerTypes.get(prefix);
-  if (type === undefined) return null;
-  const record: { readonly key: Message; readonly value: Message } = consumerRecordTypes[type];
+function decodeRecord(prefix: number, key: ByteReader, value: Uint8Array | null): GroupRecord | null {
+  const record = typesByPrefix.get(prefix);
+  if (record === undefined) return null;
   return {
-    type,
+    type: record.type,
     key: codecOf(record.key, 0).decode(key),
     value: value === null ? null : decodeValue(record.value, value).value,
-  } as unknown as ConsumerGroupRecord;
+  } as unknown as GroupRecord;
 }
 
 /** The bytes of a record, in the versions that Kafka 4.4 writes; valid until the next record is encoded. */
@@ -123,7 +101,7 @@ export function encodeGroupRecord(record: GroupRecord): KeyValue {
     };
   }
   if (record.type === "kept") return { key: record.keyBytes, value: record.value };
-  if (record.type !== "groupMetadata") return encodeConsumerRecord(record);
+  if (record.type !== "groupMetadata") return encodeRecord(recordTypes[record.type], record);
   const { key, value, valueVersion } = record;
   return {
     key: encode(keys, GROUP_METADATA, groupMetadataKey, 0, key),
@@ -131,7 +109,8 @@ export function encodeGroupRecord(record: GroupRecord): KeyValue {
   };
 }
 
-function decodeValue<M extends Message>(
+/** A value with its version before it. */
+export function decodeValue<M extends Message>(
   message: M,
   value: Uint8Array,
 ): { value: Decoded<M>; version: number } {
@@ -172,7 +151,7 @@ export function decodeGroupRecord(key: Uint8Array, value: Uint8Array | null): Gr
       return { type: "groupMetadata", key: groupKey, value: group, valueVersion: version };
     }
     default:
-      return decodeConsumerRecord(prefix, reader, value) ?? keptRecordOf(key, value);
+      return decodeRecord(prefix, reader, value) ?? keptRecordOf(key, value);
   }
 }
 

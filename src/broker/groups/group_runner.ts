@@ -100,6 +100,7 @@ export class GroupRunner extends ShardRunner<GroupEvent, GroupRequest, GroupReco
 
   protected override ownerOf(what: GroupRecord | GroupEvent): string | undefined {
     if ("key" in what) return "group" in what.key ? what.key.group : what.key.groupId;
+    if ("groupId" in what) return what.groupId;
     if ("request" in what) return what.request.groupId;
     return "group" in what ? what.group.groupId : undefined;
   }

@@ -20,6 +20,8 @@ const GROUP = 0;
 const TRANSACTION = 1;
 const SHARE = 2;
 const FIRST_BATCHED_VERSION = 4;
+const FIRST_SHARE_VERSION = 6;
+const SHARE_KEY = /.:[\w-]{22}:\d{1,10}$/s;
 
 export function findCoordinatorHandler(broker: BrokerContext): Handler {
   return handler(findCoordinator, function* (request, context): Steps<FindCoordinatorResponse> {
@@ -57,10 +59,16 @@ async function find(
   if (keyType === SHARE && !access.allows(context, ClusterRight.CLUSTER_ACTION)) {
     return refuse(ErrorCode.CLUSTER_AUTHORIZATION_FAILED, "Cluster authorization failed.");
   }
-  if (keyType !== GROUP && keyType !== TRANSACTION) {
+  const shards = [broker.groups, broker.transactions, broker.shares.coordinator][keyType]?.shards;
+  if (shards === undefined || (keyType === SHARE && context.apiVersion < FIRST_SHARE_VERSION)) {
     return refuse(ErrorCode.INVALID_REQUEST, `find coordinator: unsupported key type ${keyType}`);
   }
-  const { shards } = keyType === GROUP ? broker.groups : broker.transactions;
+  if (keyType === SHARE && !SHARE_KEY.test(key)) {
+    return refuse(
+      ErrorCode.INVALID_REQUEST,
+      `find coordinator: invalid key "${key}"; expected GROUP:TOPIC_ID:PARTITION`,
+    );
+  }
   const located = await shards.locate(key);
   if (typeof located !== "number") {
     return refuse(located.errorCode, `find coordinator: ${shards.topic} has no leader for "${key}"`);

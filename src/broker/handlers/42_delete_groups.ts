@@ -14,6 +14,8 @@ export function deleteGroupsHandler(broker: BrokerContext): Handler {
       if (!broker.access.allows(context, GroupRight.DELETE, groupId)) {
         return { groupId, errorCode: ErrorCode.GROUP_AUTHORIZATION_FAILED };
       }
+      const errorCode = await deleteShareState(broker, groupId);
+      if (errorCode !== ErrorCode.NONE) return { groupId, errorCode };
       const answer = await broker.groups.ask<{ results: readonly DeletedGroup[] }>(
         groupId,
         { type: "deleteGroups", groupIds: [groupId] },
@@ -23,4 +25,12 @@ export function deleteGroupsHandler(broker: BrokerContext): Handler {
     };
     return { results: yield* mapInGroups([...new Set(request.groupsNames)], remove) };
   });
+}
+
+/** Deletes the state of a share group in the share coordinator; returns an error code. */
+async function deleteShareState({ groups, shares }: BrokerContext, groupId: string): Promise<number> {
+  if (groups.shards.shardOf(groupId)?.shard.isShareGroup(groupId) !== true) return ErrorCode.NONE;
+  const work = await shares.askGroup(groupId, { type: "delete", topicIds: null });
+  const results = [work, ...await shares.changeStates(groupId, "delete", work)];
+  return results.find(({ errorCode }) => errorCode !== ErrorCode.NONE)?.errorCode ?? ErrorCode.NONE;
 }

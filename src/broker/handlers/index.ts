@@ -41,6 +41,14 @@ import { consumerGroupHeartbeatHandler } from "./68_consumer_group_heartbeat.ts"
 import { consumerGroupDescribeHandler } from "./69_consumer_group_describe.ts";
 import { listConfigResourcesHandler } from "./74_list_config_resources.ts";
 import { describeTopicPartitionsHandler } from "./75_describe_topic_partitions.ts";
+import { shareGroupHeartbeatHandler } from "./76_share_group_heartbeat.ts";
+import { shareGroupDescribeHandler } from "./77_share_group_describe.ts";
+import { shareFetchHandler } from "./78_share_fetch.ts";
+import { shareAcknowledgeHandler } from "./79_share_acknowledge.ts";
+import { shareGroupStateHandlers } from "./83_share_group_state.ts";
+import { describeShareGroupOffsetsHandler } from "./90_describe_share_group_offsets.ts";
+import { alterShareGroupOffsetsHandler } from "./91_alter_share_group_offsets.ts";
+import { deleteShareGroupOffsetsHandler } from "./92_delete_share_group_offsets.ts";
 import { findSchemaHandler } from "./1000_find_schema.ts";
 import { forwardedHandlers } from "./forwarded.ts";
 import { AuditLog } from "../../server/audit_log.ts";
@@ -88,6 +96,14 @@ export function brokerHandlers(broker: BrokerContext): Handler[] {
     consumerGroupDescribeHandler(broker),
     listConfigResourcesHandler(broker),
     describeTopicPartitionsHandler(broker),
+    shareGroupHeartbeatHandler(broker),
+    shareGroupDescribeHandler(broker),
+    shareFetchHandler(broker),
+    shareAcknowledgeHandler(broker),
+    ...shareGroupStateHandlers(broker),
+    describeShareGroupOffsetsHandler(broker),
+    audit.watched(alterShareGroupOffsetsHandler(broker)),
+    audit.watched(deleteShareGroupOffsetsHandler(broker)),
     findSchemaHandler(broker, audit),
     ...forwardedHandlers(broker),
   ];

@@ -14,6 +14,7 @@ export const topicConfigs = {
   "errors.deadletterqueue.group.enable": boolean(
     "Whether share groups may use this topic as a dead letter topic.",
     false,
+    { acts: true },
   ),
   "file.delete.delay.ms": follows("log.segment.delete.delay.ms"),
   "flush.messages": follows("log.flush.interval.messages"),

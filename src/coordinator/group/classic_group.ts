@@ -9,6 +9,7 @@ import { Deadline } from "./deadlines.ts";
 import type { ConsumerGroup } from "./consumer/consumer_group.ts";
 import { type Commit, type Group, type RetentionStart, sinceCommit } from "./group.ts";
 import { groupTombstone } from "./records.ts";
+import type { ShareGroup } from "./share/share_group.ts";
 import { subscribedTopicsOf } from "./subscription.ts";
 import type { ClassicGroupState, GroupRecord, Token } from "./types.ts";
 import { validateCommit } from "./validate.ts";
@@ -49,6 +50,7 @@ export type GroupTimer =
     readonly group: ConsumerGroup;
     readonly memberId: string;
   }
+  | { readonly kind: "shareSession"; readonly group: ShareGroup; readonly memberId: string }
   | { readonly kind: "retention"; readonly group: null; readonly memberId: string };
 
 export interface Member {

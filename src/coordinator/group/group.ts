@@ -8,13 +8,14 @@ import type { OffsetCommitValue } from "../../protocol/records/offsets.ts";
 import type { ClassicGroup } from "./classic_group.ts";
 import type { ConsumerGroup } from "./consumer/consumer_group.ts";
 import type { KeptGroup } from "./kept_groups.ts";
+import type { ShareGroup } from "./share/share_group.ts";
 import type { GroupRecord, GroupState, OffsetFetchGroup, RequestOf } from "./types.ts";
 
 /** The class of each type of group, by the name that ListGroups shows. */
 export interface GroupTypes {
   classic: ClassicGroup;
   consumer: ConsumerGroup;
-  share: KeptGroup;
+  share: ShareGroup;
   streams: KeptGroup;
 }
 

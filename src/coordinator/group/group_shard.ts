@@ -76,6 +76,9 @@ import { applyMarker, applyRecord, finishLoading } from "./replay.ts";
 import type { ShardMarker } from "../shard.ts";
 import type { GroupOffsets } from "./offset_store.ts";
 import { onRetentionDeadline } from "./retention.ts";
+import { stepDescribeShareGroup } from "./share/describe.ts";
+import { onShareSessionDeadline, stepShareHeartbeat } from "./share/heartbeat.ts";
+import { stepShareState } from "./share/state_changes.ts";
 import { GroupShardState } from "./shard_state.ts";
 import { stepSyncGroup } from "./sync.ts";
 import { verifyShard } from "./verify.ts";
@@ -141,7 +144,11 @@ export class GroupShard {
 
   /** Groups that are kept for a release that serves them. */
   get keptGroups(): Iterable<Pick<KeptGroup, "groupId" | "type">> {
-    return [...this.#state.groupsOf("share"), ...this.#state.groupsOf("streams")];
+    return this.#state.groupsOf("streams");
+  }
+
+  isShareGroup(groupId: string): boolean {
+    return this.#state.groupOf(groupId, "share") !== undefined;
   }
 
   get offsetCount(): number {
@@ -215,6 +222,12 @@ function stepRequest(state: GroupShardState, event: GroupRequest): void {
       return state.defer(event.request.groupId, event) ? undefined : stepConsumerHeartbeat(state, event);
     case "describeConsumerGroups":
       return stepDescribeConsumerGroups(state, event);
+    case "describeShareGroup":
+      return stepDescribeShareGroup(state, event);
+    case "shareHeartbeat":
+      return state.defer(event.groupId, event) ? undefined : stepShareHeartbeat(state, event);
+    case "shareState":
+      return state.defer(event.groupId, event) ? undefined : stepShareState(state, event);
   }
 }
 
@@ -297,6 +310,8 @@ function onDeadline(state: GroupShardState, deadline: Deadline<GroupTimer>): voi
     case "consumerSession":
     case "revocation":
       return onMemberDeadline(state, deadline);
+    case "shareSession":
+      return onShareSessionDeadline(state, what.group, what.memberId);
     case "retention":
       return onRetentionDeadline(state);
   }

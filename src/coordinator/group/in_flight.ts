@@ -14,14 +14,19 @@ import type { GroupRecord } from "./types.ts";
 /** Called once with NONE, with the error of the log, with REQUEST_TIMED_OUT, or with NOT_COORDINATOR on unload. */
 export type OnSettled = (errorCode: number) => void;
 
-export interface InFlightAppend {
+/** An append of any coordinator. */
+export interface PendingAppend {
   readonly appendId: number;
-  /** Whose records these are; null when the group has no state but its offsets. */
-  readonly group: ClassicGroup | null;
-  readonly records: readonly GroupRecord[];
   readonly dueMs: number;
   /** Called when this append has ended. */
   waiters: OnSettled[];
+  settled: boolean;
+}
+
+export interface InFlightAppend extends PendingAppend {
+  /** Whose records these are; null when the group has no state but its offsets. */
+  readonly group: ClassicGroup | null;
+  readonly records: readonly GroupRecord[];
   /** Reverts the changes that were made in expectation of the append; called when it has failed, however late. */
   readonly undo?: (() => void) | undefined;
   /** Called last, when it is known whether the records are in the log, however late. */
@@ -30,12 +35,11 @@ export interface InFlightAppend {
   readonly transaction?: ShardTransaction | undefined;
   /** Instead of records. */
   readonly marker?: ShardMarker | undefined;
-  settled: boolean;
 }
 
-export class InFlightAppends {
+export class InFlightAppends<Append extends PendingAppend = InFlightAppend> {
   /** Ids are consecutive, so the place of an append follows from its id. */
-  readonly #queue = new Deque<InFlightAppend>();
+  readonly #queue = new Deque<Append>();
   /** The first append whose waiters have not been given up. */
   #firstWaitingId = 1;
   #nextId = 1;
@@ -50,7 +54,7 @@ export class InFlightAppends {
   }
 
   /** The append that the log will settle last, or undefined when nothing is in flight. */
-  get last(): InFlightAppend | undefined {
+  get last(): Append | undefined {
     for (let index = this.#queue.size - 1; index >= 0; index--) {
       const append = this.#queue.at(index);
       if (append !== undefined && !append.settled) return append;
@@ -58,15 +62,15 @@ export class InFlightAppends {
     return undefined;
   }
 
-  add(append: Omit<InFlightAppend, "appendId" | "settled">): number {
+  add(append: Omit<Append, "appendId" | "settled">): number {
     const appendId = this.#nextId++;
-    this.#queue.pushLast({ ...append, appendId, settled: false });
+    this.#queue.pushLast({ ...append, appendId, settled: false } as Append);
     if (this.#queue.size === 1) this.#firstWaitingId = appendId;
     return appendId;
   }
 
   /** Takes out the append with this id; undefined when it was settled before. */
-  take(appendId: number): InFlightAppend | undefined {
+  take(appendId: number): Append | undefined {
     const append = this.#at(appendId);
     if (append === undefined || append.settled) return undefined;
     append.settled = true;
@@ -75,7 +79,7 @@ export class InFlightAppends {
   }
 
   /** Takes out the first append if its id is not above `appendId`. */
-  takeUpTo(appendId: number): InFlightAppend | undefined {
+  takeUpTo(appendId: number): Append | undefined {
     const first = this.#queue.first();
     if (first === undefined || first.appendId > appendId) return undefined;
     assert(!first.settled, "settled appends leave the front of the queue");
@@ -90,7 +94,7 @@ export class InFlightAppends {
     }
   }
 
-  *[Symbol.iterator](): Generator<InFlightAppend> {
+  *[Symbol.iterator](): Generator<Append> {
     for (const append of this.#queue) {
       if (!append.settled) yield append;
     }
@@ -100,7 +104,7 @@ export class InFlightAppends {
     this.#queue.clear();
   }
 
-  #at(appendId: number): InFlightAppend | undefined {
+  #at(appendId: number): Append | undefined {
     const first = this.#queue.first();
     return first === undefined ? undefined : this.#queue.at(appendId - first.appendId);
   }
@@ -113,7 +117,7 @@ export class InFlightAppends {
 }
 
 /** Reports the result of `append` to all that wait for it, once. */
-export function notify(append: InFlightAppend, errorCode: number): void {
+export function notify(append: PendingAppend, errorCode: number): void {
   const { waiters } = append;
   append.waiters = [];
   for (const onSettled of waiters) onSettled(errorCode);

@@ -1,7 +1,7 @@
 /**
- * Share groups (KIP-932) and streams groups (KIP-1071) that another release left in the log. They are not served yet:
- * their records stay for a release that does, and nobody gets their ids. Kafka gives the id of an empty streams group
- * to the first classic member; here that needs a DeleteGroups.
+ * Streams groups (KIP-1071) that another release left in the log. They are not served yet: their records stay for a
+ * release that does, and nobody gets their ids. Kafka gives the id of an empty streams group to the first classic
+ * member; here that needs a DeleteGroups.
  */
 
 import { ErrorCode } from "../../protocol/error_codes.ts";
@@ -11,12 +11,9 @@ import type { GroupShardState } from "./shard_state.ts";
 /** The content of a record of such a group in `__consumer_offsets`; a null value is a tombstone. */
 export interface KeptRecord {
   readonly type: "kept";
-  readonly groupType: KeptGroup["type"];
   readonly key: { readonly groupId: string };
   /** Whose record it is; null for one of the group. */
   readonly memberId: string | null;
-  /** Whether the group has positions in `__share_group_state`. */
-  readonly hasState: boolean;
   /** The whole key as it is in the log. */
   readonly keyBytes: Uint8Array;
   /** Without its bytes, which only the log needs. */
@@ -28,8 +25,8 @@ const SESSION_TIMEOUT_MS = 45_000;
 
 export class KeptGroup implements Group {
   readonly groupId: string;
-  readonly type: "share" | "streams";
-  readonly protocolType: string;
+  readonly type = "streams";
+  readonly protocolType = "streams";
   readonly epoch = 0;
   /** The members are not tracked. */
   readonly members = { size: 0 };
@@ -37,20 +34,15 @@ export class KeptGroup implements Group {
   readonly records = new Map<string, KeptRecord>();
   readonly #shard: GroupShardState;
 
-  constructor(shard: GroupShardState, { key, groupType }: KeptRecord) {
+  constructor(shard: GroupShardState, { key }: KeptRecord) {
     this.#shard = shard;
     this.groupId = key.groupId;
-    this.protocolType = this.type = groupType;
   }
 
   apply(record: KeptRecord): void {
     const name = String(record.keyBytes);
     if (record.value === null) this.records.delete(name);
     else this.records.set(name, record);
-  }
-
-  get hasState(): boolean {
-    return [...this.records.values()].some(({ hasState }) => hasState);
   }
 
   /** Members cannot send heartbeats here: after the time of a session they are gone. */
@@ -60,9 +52,8 @@ export class KeptGroup implements Group {
     return hasMembers && now.monotonicMs < loadedAtMs + SESSION_TIMEOUT_MS ? "Stable" : "Empty";
   }
 
-  /** Share groups have no offsets, and those of a streams group are its members'. */
+  /** The offsets of a group with members are theirs. */
   checkCommit({ type, request }: Commit): number {
-    if (this.type === "share") return ErrorCode.GROUP_ID_NOT_FOUND;
     const { generationIdOrMemberEpoch: epoch, memberId, groupInstanceId } = request;
     const isAnonymous = type === "txnOffsetCommit" && epoch === -1 && memberId === "" &&
       groupInstanceId === null;
@@ -94,7 +85,7 @@ export class KeptGroup implements Group {
 /** Applies a record that was loaded, or that the shard has committed. */
 export function applyKept(shard: GroupShardState, record: KeptRecord): void {
   const { groupId } = record.key;
-  let group = shard.groupOf(groupId, record.groupType);
+  let group = shard.groupOf(groupId, "streams");
   if (group === undefined) {
     if (record.value === null) return;
     shard.putGroup(group = new KeptGroup(shard, record));

@@ -78,9 +78,9 @@ function deleteGroup(shard: GroupShardState, groupId: string, onDone: OnDeleted)
   const group = shard.groups.get(groupId);
   if (group === undefined || group.state === "Dead") return onDone(ErrorCode.GROUP_ID_NOT_FOUND);
   if (group.state !== "Empty") return onDone(ErrorCode.NON_EMPTY_GROUP);
-  if (isOfType(group, "share") && group.hasState) {
-    const why = `Group ${groupId} has offsets in __share_group_state, which this release cannot change.`;
-    return onDone(ErrorCode.GROUP_DELETION_FAILED, why);
+  // The driver deletes the state of a share group first; a member has come and gone since.
+  if (isOfType(group, "share") && group.stateTopics(shard.topics).length > 0) {
+    return onDone(ErrorCode.COORDINATOR_LOAD_IN_PROGRESS);
   }
   buryGroup(shard, group, { reason: "deleted", onSettled: onDone });
 }

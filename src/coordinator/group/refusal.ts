@@ -10,6 +10,8 @@ import { commitError } from "./offset_commit.ts";
 import { deleteError } from "./offset_delete.ts";
 import { fetchError } from "./offset_fetch.ts";
 import { joinError } from "./rebalance.ts";
+import { describeShareError } from "./share/describe.ts";
+import { stateChangeError } from "./share/state_changes.ts";
 import type { GroupRequest, GroupResponse } from "./types.ts";
 
 /** The response that refuses `request` as a whole with `errorCode`. */
@@ -43,6 +45,11 @@ export function refuseGroupRequest(request: GroupRequest, errorCode: number): Gr
       return { errorCode, groups: [] };
     case "describeGroups":
       return { groups: request.groupIds.map((groupId) => describeError(groupId, errorCode)) };
+    case "describeShareGroup":
+      return describeShareError(request.groupId, errorCode);
+    case "shareState":
+      return stateChangeError(errorCode);
+    case "shareHeartbeat":
     case "consumerHeartbeat":
       return heartbeatError(errorCode);
     case "describeConsumerGroups":

@@ -10,6 +10,9 @@ import { applyToGroup } from "./consumer/records.ts";
 import { watchMember } from "./consumer/removal.ts";
 import { applyKept, KeptGroup } from "./kept_groups.ts";
 import { prepareRebalance } from "./rebalance.ts";
+import { watchShareMember } from "./share/heartbeat.ts";
+import { isShareRecord, type ShareGroupRecord } from "./share/records.ts";
+import { ShareGroup } from "./share/share_group.ts";
 import type { GroupShardState } from "./shard_state.ts";
 import type { GroupRecord } from "./types.ts";
 
@@ -20,6 +23,7 @@ import type { GroupRecord } from "./types.ts";
 export function applyRecord(shard: GroupShardState, record: GroupRecord, producerId: Long): void {
   if (record.type === "offsetCommit") return applyOffset(shard, record, producerId);
   if (record.type === "kept") return applyKept(shard, record);
+  if (isShareRecord(record)) return applyToShareGroup(shard, record);
   if (record.type !== "groupMetadata") return applyToConsumerGroup(shard, record);
   const groupId = record.key.group;
   const group = shard.groupOf(groupId, "classic");
@@ -48,6 +52,21 @@ function applyToConsumerGroup(shard: GroupShardState, record: ConsumerGroupRecor
   if (shard.phase !== "serving") return;
   if (record.type === "member" || record.type === "current") {
     watchMember(shard, group, record.key.memberId, record.type === "current");
+  }
+}
+
+/** As for a consumer group. */
+function applyToShareGroup(shard: GroupShardState, record: ShareGroupRecord): void {
+  const { groupId } = record.key;
+  let group = shard.groupOf(groupId, "share");
+  if (group === undefined) {
+    if (record.value === null) return;
+    shard.putGroup(group = new ShareGroup(groupId));
+  }
+  if (record.type === "shareGroup" && record.value === null) return void shard.groups.delete(groupId);
+  group.apply(record);
+  if (shard.phase === "serving" && record.type === "shareMember") {
+    watchShareMember(shard, group, record.key.memberId);
   }
 }
 
@@ -89,6 +108,9 @@ export function finishLoading(shard: GroupShardState): void {
   }
   for (const group of shard.groupsOf("consumer")) {
     for (const memberId of group.members.keys()) watchMember(shard, group, memberId);
+  }
+  for (const group of shard.groupsOf("share")) {
+    for (const memberId of group.members.keys()) watchShareMember(shard, group, memberId);
   }
   for (const group of shard.groupsOf("classic")) {
     for (const member of group.members.values()) shard.armSession(member);

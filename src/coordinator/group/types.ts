@@ -22,6 +22,8 @@ import type { ConsumerGroupDescribeResponse } from "../../protocol/messages/69_c
 import type { ConsumerGroupState } from "./consumer/consumer_group.ts";
 import type { ConsumerGroupRecord } from "./consumer/record_types.ts";
 import type { KeptRecord } from "./kept_groups.ts";
+import type { ShareGroupRecord } from "./share/records.ts";
+import type { ShareRequest, ShareResponse } from "./share/types.ts";
 import type { DeleteGroupsResponse } from "../../protocol/messages/42_delete_groups.ts";
 import type { DescribeGroupsResponse } from "../../protocol/messages/15_describe_groups.ts";
 import type { HeartbeatRequest, HeartbeatResponse } from "../../protocol/messages/12_heartbeat.ts";
@@ -63,10 +65,26 @@ export interface GroupConfig {
   readonly offsetsRetentionMs: number;
   readonly offsetsRetentionCheckIntervalMs: number;
   readonly consumer: ConsumerGroupConfig;
+  readonly share: ShareGroupConfig;
+}
+
+/** The configuration of share groups; those with a group id may be set for the group. */
+export interface ShareGroupConfig extends GroupTimes {
+  /** `group.share.max.size` */
+  readonly maxSize: number;
+  /** `group.share.initialize.retry.interval.ms`: how long the share coordinator may take for a change. */
+  readonly stateTimeoutMs: number;
+}
+
+/** The times of groups whose partitions the coordinator assigns. */
+export interface GroupTimes {
+  sessionTimeoutMs(groupId: string): number;
+  heartbeatIntervalMs(groupId: string): number;
+  assignmentIntervalMs(groupId: string): number;
 }
 
 /** The configuration of groups of the consumer protocol; those with a group id may be set for the group. */
-export interface ConsumerGroupConfig {
+export interface ConsumerGroupConfig extends GroupTimes {
   /** `group.consumer.assignors`: what members may ask for; the first is the default. */
   readonly assignors: readonly string[];
   /** `group.consumer.max.size` */
@@ -75,9 +93,6 @@ export interface ConsumerGroupConfig {
   readonly migrates: { readonly up: boolean; readonly down: boolean };
   /** `group.consumer.regex.refresh.interval.ms` */
   readonly patternRefreshMs: number;
-  sessionTimeoutMs(groupId: string): number;
-  heartbeatIntervalMs(groupId: string): number;
-  assignmentIntervalMs(groupId: string): number;
 }
 
 /** Gives the random part of a new member id: a UUID in its 36-character form. */
@@ -141,6 +156,7 @@ export type GroupRequest =
   }
   | { type: "describeGroups"; token: Token; context: GroupRequestContext; groupIds: readonly string[] }
   | ConsumerHeartbeat
+  | ShareRequest
   | { type: "describeConsumerGroups"; token: Token; groupIds: readonly string[]; topics: TopicsImage };
 
 /** The requests of one type. */
@@ -180,6 +196,7 @@ export type GroupResponse =
   | { readonly errorCode: number; readonly groups: readonly ListedGroup[] }
   | { readonly groups: readonly DescribedGroup[] }
   | ConsumerGroupHeartbeatResponse
+  | ShareResponse
   | { readonly groups: readonly DescribedConsumerGroup[] };
 
 /** A record of `__consumer_offsets`. A null value is a tombstone. `valueVersion` is the version to encode. */
@@ -197,6 +214,7 @@ export type GroupRecord =
     readonly valueVersion: number;
   }
   | ConsumerGroupRecord
+  | ShareGroupRecord
   | KeptRecord;
 
 export type Append = ShardAppend<GroupRecord>;

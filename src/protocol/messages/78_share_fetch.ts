@@ -14,6 +14,7 @@ import {
   int64,
   int8,
   message,
+  OWN_TAGS,
   records,
   string,
   struct,
@@ -43,6 +44,8 @@ export const shareFetchRequest = message("ShareFetchRequest", {
           firstOffset: int64("0+"),
           lastOffset: int64("0+"),
           acknowledgeTypes: arrayOf(int8, "0+"),
+          /** Our own: why the worker releases or rejects these records, for their dead letters. */
+          reason: string("0+", { nullable: "0+", default: null, tag: OWN_TAGS }),
         }),
       }),
     }),

@@ -14,6 +14,7 @@ import {
   int64,
   int8,
   message,
+  OWN_TAGS,
   string,
   struct,
   uuid,
@@ -35,6 +36,8 @@ export const shareAcknowledgeRequest = message("ShareAcknowledgeRequest", {
           firstOffset: int64("0+"),
           lastOffset: int64("0+"),
           acknowledgeTypes: arrayOf(int8, "0+"),
+          /** Our own: why the worker releases or rejects these records, for their dead letters. */
+          reason: string("0+", { nullable: "0+", default: null, tag: OWN_TAGS }),
         }),
       }),
     }),

@@ -12,7 +12,9 @@ import {
   int64,
   int8,
   message,
+  OWN_TAGS,
   string,
+  struct,
   uuid,
 } from "../schema.ts";
 
@@ -49,6 +51,12 @@ export const readShareGroupStateResponse = message("ReadShareGroupStateResponse"
           deliveryState: int8("0+"),
           deliveryCount: int16("0+"),
         }),
+        /** Our own: the ranges list unfinished records instead of finished ones (coordinator/share/types.ts). */
+        checkpoint: struct("0+", {
+          endOffset: int64("0+"),
+          dueMs: int64("0+"),
+          dueOffset: int64("0+"),
+        }, { nullable: "0+", default: null, tag: OWN_TAGS }),
       }),
     }),
   },

@@ -59,6 +59,9 @@ export function formatResponse(request: GroupRequest, response: any & GroupRespo
       return `${errorName(response)} assignment=${formatBytes(response.assignment)}`;
     case "heartbeat":
     case "endTransaction":
+    case "shareHeartbeat":
+    case "shareState":
+    case "describeShareGroup":
       return errorName(response);
     case "leaveGroup": {
       const results = (response.members ?? []).map((member: LeftMember) =>

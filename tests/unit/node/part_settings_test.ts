@@ -23,6 +23,7 @@ import { brokerTable, type Table, type TopicConfig, topicTable } from "../../../
 import { silentLogger } from "../../../src/core/logger.ts";
 import { emptyImage } from "../../../src/metadata/image.ts";
 import { compactionSettings, logManagerOptions, LogReports } from "../../../src/node/log_options.ts";
+import { stateConfigOf } from "../../../src/broker/shares/state_coordinator.ts";
 import { metadataLogConfig } from "../../../src/quorum/metadata_log.ts";
 import type { QuorumOptions } from "../../../src/quorum/options.ts";
 import { raftConfigOf } from "../../../src/quorum/raft_config.ts";
@@ -35,6 +36,8 @@ const parts = {
   fetcher: fetcherSettings,
   groups: (config: BrokerConfig) => groupConfigOf(config),
   consumerGroups: (config: BrokerConfig) => groupConfigOf(config).consumer,
+  shareGroups: (config: BrokerConfig) => groupConfigOf(config).share,
+  shareState: stateConfigOf,
   transactions: transactionConfigOf,
   metadataLog: metadataLogConfig,
   raft: (config: BrokerConfig) => raftConfigOf({ ...quorum, config }, () => emptyImage("")),
@@ -65,6 +68,8 @@ const reached: { readonly [Part in keyof typeof parts]: Readonly<Record<string, 
     "log.cleaner.io.max.bytes.per.second": "maxBytesPerSecond",
   },
   consumerGroups: { "group.consumer.regex.refresh.interval.ms": "patternRefreshMs" },
+  shareGroups: { "group.share.initialize.retry.interval.ms": "stateTimeoutMs" },
+  shareState: { "share.coordinator.write.timeout.ms": "writeTimeoutMs" },
   peers: {
     "controller.quorum.fetch.max.bytes": "fetchMaxBytes",
     "controller.quorum.fetch.snapshot.max.bytes": "snapshotMaxBytes",

@@ -71,7 +71,7 @@ function describeMember(
 }
 
 /** Leaves out deleted topics, which have no name. */
-function named(partitions: ReadonlyMap<Uuid, readonly number[]>, topics: TopicsImage) {
+export function named(partitions: ReadonlyMap<Uuid, readonly number[]>, topics: TopicsImage) {
   return {
     topicPartitions: Array.from(partitions, ([topicId, ofTopic]) => ({
       topicId,

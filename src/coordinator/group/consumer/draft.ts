@@ -8,7 +8,7 @@ import { isSameList } from "../../../core/lists.ts";
 import { type Long, toLong } from "../../../core/long.ts";
 import type { TopicsImage } from "../../../metadata/image.ts";
 import type { GroupShardState } from "../shard_state.ts";
-import type { GroupRecord } from "../types.ts";
+import type { GroupRecord, GroupTimes } from "../types.ts";
 import { type Assignor, assignors } from "./assignors.ts";
 import {
   type Assignment,
@@ -99,11 +99,10 @@ export class Draft {
   /** Assigns the partitions for the epoch, if that is due. */
   assign(): void {
     const { group, epoch, members } = this;
-    const { groupId, assignmentTimestampMs } = group;
+    const { groupId } = group;
     if (this.assignmentEpoch >= epoch) return;
     const { wallMs } = this.#shard.now;
-    const dueMs = assignmentTimestampMs + this.#shard.config.consumer.assignmentIntervalMs(groupId);
-    if (assignmentTimestampMs !== 0 && wallMs >= assignmentTimestampMs && wallMs < dueMs) return;
+    if (!isAssignmentDue(group, wallMs, this.#shard.config.consumer)) return;
     const subscribers = Array.from(members.values(), (member) => ({
       memberId: member.memberId,
       instanceId: member.instanceId,
@@ -145,6 +144,15 @@ export class Draft {
   }
 }
 
+/** Whether the assignment interval has passed since the last assignment. */
+export function isAssignmentDue(
+  { groupId, assignmentTimestampMs: lastMs }: Pick<ConsumerGroup, "groupId" | "assignmentTimestampMs">,
+  wallMs: number,
+  times: GroupTimes,
+): boolean {
+  return lastMs === 0 || wallMs < lastMs || wallMs >= lastMs + times.assignmentIntervalMs(groupId);
+}
+
 /** The assignor that most members prefer; null when none prefers any. */
 export function preferredAssignor(members: Iterable<ConsumerMember>): string | null {
   const votes = new Map<string, number>();
@@ -158,7 +166,7 @@ export function preferredAssignor(members: Iterable<ConsumerMember>): string | n
   return preferred;
 }
 
-function sameAssignment(one: Assignment, other: Assignment): boolean {
+export function sameAssignment(one: Assignment, other: Assignment): boolean {
   if (one.size !== other.size) return false;
   for (const [topicId, partitions] of one) {
     if (!isSameList(partitions, other.get(topicId) ?? [])) return false;
@@ -170,7 +178,7 @@ function sameAssignment(one: Assignment, other: Assignment): boolean {
  * A number that changes when a subscribed topic comes, goes, or gets more partitions: FNV-1a of 64 bits. Kafka computes
  * another one; a group that changes hands between the two is assigned once more, and nothing else.
  */
-function hashOf(names: ReadonlySet<string>, topics: TopicsImage): Long {
+export function hashOf(names: ReadonlySet<string>, topics: TopicsImage): Long {
   let [high, low] = [0xcbf29ce4, 0x84222325];
   let count = 0;
   for (const name of [...names].sort()) {

@@ -1,0 +1,49 @@
+/** ShareGroupDescribe (77): the members of share groups and their partitions (KIP-932). */
+
+import { describeShareError } from "../../coordinator/group/share/describe.ts";
+import type { DescribedShareGroup } from "../../coordinator/group/share/types.ts";
+import { eachOnce } from "../../core/lists.ts";
+import { mapInGroups } from "../../core/steps.ts";
+import { ErrorCode } from "../../protocol/error_codes.ts";
+import { shareGroupDescribe } from "../../protocol/messages/77_share_group_describe.ts";
+import { ResourceType } from "../../security/acl/names.ts";
+import { GroupRight, TopicRight } from "../../security/acl/rights.ts";
+import { type Handler, handler, type RequestContext } from "../../server/registry.ts";
+import type { BrokerContext } from "../context.ts";
+
+export function shareGroupDescribeHandler(broker: BrokerContext): Handler {
+  return handler(shareGroupDescribe, function* ({ groupIds, includeAuthorizedOperations }, context) {
+    const describeWithRights = async (groupId: string) => {
+      const group = await describe(broker, groupId, context);
+      if (!includeAuthorizedOperations || group.errorCode !== ErrorCode.NONE) return group;
+      return {
+        ...group,
+        authorizedOperations: broker.access.operations(context, ResourceType.GROUP, groupId),
+      };
+    };
+    return { groups: yield* mapInGroups(eachOnce(groupIds), describeWithRights) };
+  });
+}
+
+async function describe(
+  { shares, access, groups }: BrokerContext,
+  groupId: string,
+  context: RequestContext,
+): Promise<DescribedShareGroup> {
+  const refuse = (errorCode: number, errorMessage?: string) =>
+    describeShareError(groupId, errorCode, errorMessage);
+  if (!shares.isEnabled) return refuse(ErrorCode.UNSUPPORTED_VERSION);
+  if (!access.allows(context, GroupRight.DESCRIBE, groupId)) {
+    return refuse(ErrorCode.GROUP_AUTHORIZATION_FAILED);
+  }
+  if (groupId === "") return refuse(ErrorCode.INVALID_GROUP_ID);
+  const group = await groups.ask(groupId, { type: "describeShareGroup", groupId }, refuse);
+  const isHidden = group.members.some(({ assignment }) =>
+    assignment.topicPartitions.some(({ topicName }) => !access.has(context, TopicRight.DESCRIBE, topicName))
+  );
+  if (!isHidden) return group;
+  return refuse(
+    ErrorCode.TOPIC_AUTHORIZATION_FAILED,
+    "The group has described topic(s) that the client is not authorized to describe.",
+  );
+}

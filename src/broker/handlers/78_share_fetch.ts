@@ -1,0 +1,210 @@
+/**
+ * ShareFetch (78): acknowledges records and acquires more, for a member of a share group (KIP-932). The session knows the
+ * partitions; a request names only added and forgotten ones. As in Kafka, neither membership nor assignment is checked.
+ * v2: a strict limit of records (KIP-1206), and renewal of locks (KIP-1222).
+ */
+
+import { ErrorCode } from "../../protocol/error_codes.ts";
+import {
+  shareFetch,
+  type ShareFetchRequest,
+  type ShareFetchResponse,
+} from "../../protocol/messages/78_share_fetch.ts";
+import type { RequestError } from "../../protocol/refusals.ts";
+import { type Handler, handler, type RequestContext } from "../../server/registry.ts";
+import type { BrokerContext } from "../context.ts";
+import { CurrentLeaders } from "../current_leaders.ts";
+import { COPIED_BYTES } from "../fetch/readers.ts";
+import { type LedShare, NO_ERROR } from "../shares/led_share.ts";
+import {
+  CLOSE_EPOCH,
+  OPEN_EPOCH,
+  partitionKey,
+  type SessionPartition,
+  type ShareSession,
+} from "../shares/sessions.ts";
+import { Fetched, type FetchLimits, ShareFetch } from "../shares/share_fetch.ts";
+import {
+  acknowledge,
+  type AcknowledgeResult,
+  byTopic,
+  checkMember,
+  checkPlace,
+  failure,
+  NO_LEADER,
+  type Place,
+} from "../shares/share_requests.ts";
+
+const RECORD_LIMIT_MODE = 1;
+/** No client waits longer; a larger number is a mistake that would only hold memory. */
+const MAX_WAIT_MS = 15 * 60 * 1000;
+/** A session keeps partitions that this broker does not know yet, up to this many. */
+const MAX_UNKNOWN_PARTITIONS = 1_000;
+
+interface Asked {
+  readonly request: ShareFetchRequest;
+  readonly context: RequestContext;
+  readonly session: ShareSession;
+}
+
+interface FetchResult extends Place {
+  readonly fetched: Fetched;
+}
+
+export function shareFetchHandler(broker: BrokerContext): Handler {
+  return handler(shareFetch, async (request, context) => {
+    const { sessions } = broker.shares;
+    const hasAcknowledgements = request.topics.some(({ partitions }) =>
+      partitions.some(({ acknowledgementBatches }) => acknowledgementBatches.length > 0)
+    );
+    const refusal = checkMember(broker, request, context) ?? checkRequest(request, hasAcknowledgements);
+    if (refusal !== null) return refused(refusal);
+    const { groupId, memberId, shareSessionEpoch: epoch } = request;
+    const session = epoch === OPEN_EPOCH
+      ? sessions.open(groupId!, memberId!, context.connection)
+      : sessions.advance(groupId!, memberId!, epoch);
+    // The client would ask again at once.
+    if (session === ErrorCode.SHARE_SESSION_LIMIT_REACHED) await pause(broker, request, context);
+    if (typeof session === "number") return refused(failure(session));
+    const asked = { request, context, session };
+    if (!updateSession(broker, asked)) {
+      sessions.close(session);
+      const message = `a share session may name at most ${MAX_UNKNOWN_PARTITIONS} unknown partitions`;
+      return refused(failure(ErrorCode.INVALID_REQUEST, message));
+    }
+    const acknowledging = hasAcknowledgements ? acknowledge(broker, request, asked) : [];
+    const fetching = epoch === CLOSE_EPOCH || request.isRenewAck ? [] : fetch(broker, asked);
+    const [acknowledged, fetched] = await Promise.all([acknowledging, fetching]);
+    if (epoch === CLOSE_EPOCH) sessions.close(session);
+    return respond(broker, asked, { acknowledged, fetched });
+  });
+}
+
+function refused(error: RequestError): ShareFetchResponse {
+  return { ...error, acquisitionLockTimeoutMs: 0, responses: [], nodeEndpoints: [] };
+}
+
+/** The message is Kafka's. */
+function checkRequest(request: ShareFetchRequest, hasAcknowledgements: boolean): RequestError | null {
+  const limits = request.isRenewAck ? ["maxBytes", "minBytes", "maxRecords", "maxWaitMs"] as const : [];
+  const wrong = limits.filter((name) => request[name] !== 0).map((name) => `${name} must be set to 0, `);
+  if (wrong.length > 0) return failure(ErrorCode.INVALID_REQUEST, `${wrong.join("")}if isRenewAck is true.`);
+  return request.shareSessionEpoch === OPEN_EPOCH && hasAcknowledgements
+    ? failure(ErrorCode.INVALID_REQUEST)
+    : null;
+}
+
+/** Waits for the request's time, or until its connection closes. */
+function pause(
+  { platform }: BrokerContext,
+  request: ShareFetchRequest,
+  context: RequestContext,
+): Promise<void> {
+  return new Promise((resolve) => {
+    const timer = platform.timers.after(waitMsOf(request), () => (unwatch(), resolve()));
+    const unwatch = context.connection.onClose(() => (timer.cancel(), resolve()));
+  });
+}
+
+function waitMsOf({ maxWaitMs }: ShareFetchRequest): number {
+  return Math.max(0, Math.min(maxWaitMs, MAX_WAIT_MS));
+}
+
+/** Adds and forgets partitions; returns false when too many are unknown. */
+function updateSession({ metadata }: BrokerContext, { request, session: { partitions } }: Asked): boolean {
+  const before = partitions.size;
+  for (const { topicId, partitions: named } of request.topics) {
+    for (const { partitionIndex: index } of named) {
+      const key = partitionKey(topicId, index);
+      if (!partitions.has(key)) partitions.set(key, { topicId, index, isOwed: true });
+    }
+  }
+  const hasGrown = partitions.size > before;
+  for (const { topicId, partitions: forgotten } of request.forgottenTopicsData) {
+    for (const index of forgotten) partitions.delete(partitionKey(topicId, index));
+  }
+  const isUnknown = ({ topicId, index }: Place) =>
+    metadata.topicById(topicId)?.partitions[index] === undefined;
+  return !hasGrown || [...partitions.values()].filter(isUnknown).length <= MAX_UNKNOWN_PARTITIONS;
+}
+
+/** The results for the partitions that have records or an error, or are owed to the client. */
+async function fetch(broker: BrokerContext, asked: Asked): Promise<FetchResult[]> {
+  const { request, context, session } = asked;
+  const limits = limitsOf(broker, asked);
+  const results: FetchResult[] = [];
+  const add = (partition: SessionPartition, fetched: Fetched) => {
+    const isFailed = fetched.error !== NO_ERROR;
+    if (isFailed || fetched.byteLength > 0 || partition.isOwed) results.push({ ...partition, fetched });
+    partition.isOwed = isFailed;
+  };
+  const shares = new Map<LedShare, SessionPartition>();
+  // Each request begins with another partition, so that a full one does not keep the others waiting.
+  const all = [...session.partitions.values()];
+  const first = request.shareSessionEpoch % Math.max(1, all.length);
+  for (const partition of [...all.slice(first), ...all.slice(0, first)]) {
+    const found = checkPlace(broker, partition, context) ||
+      broker.replicas.leaderById(partition.topicId, partition.index);
+    if (typeof found === "number") add(partition, new Fetched(failure(found)));
+    else if (limits.maxRecords > 0 && limits.maxBytes > 0) shares.set(session.group.use(found), partition);
+  }
+  if (shares.size === 0) return results;
+  session.fetch?.finish();
+  const running = session.fetch = new ShareFetch(broker, [...shares.keys()], limits);
+  const unwatch = context.connection.onClose(() => running.finish());
+  for (const [share, fetched] of await running.result.finally(unwatch)) add(shares.get(share)!, fetched);
+  if (session.fetch === running) session.fetch = null;
+  return results;
+}
+
+function limitsOf({ config, quotas }: BrokerContext, { request, context, session }: Asked): FetchLimits {
+  const maxBytes = Math.min(
+    request.maxBytes,
+    config.get("fetch.max.bytes"),
+    quotas.maxFetchBytes(context),
+    context.connection.answerBytes ?? Infinity,
+    COPIED_BYTES,
+  );
+  return {
+    member: session.memberId,
+    maxRecords: request.maxRecords,
+    batchSize: request.batchSize,
+    isStrict: request.shareAcquireMode === RECORD_LIMIT_MODE,
+    minBytes: Math.min(request.minBytes, maxBytes),
+    maxBytes,
+    maxWaitMs: waitMsOf(request),
+  };
+}
+
+function respond(
+  broker: BrokerContext,
+  { context, session }: Asked,
+  results: { readonly acknowledged: readonly AcknowledgeResult[]; readonly fetched: readonly FetchResult[] },
+): ShareFetchResponse {
+  const merged = new Map<string, FetchResult & AcknowledgeResult>();
+  for (const one of results.fetched) {
+    merged.set(partitionKey(one.topicId, one.index), { ...one, error: NO_ERROR });
+  }
+  for (const one of results.acknowledged) {
+    const key = partitionKey(one.topicId, one.index);
+    merged.set(key, { ...one, fetched: merged.get(key)?.fetched ?? new Fetched() });
+  }
+  const leaders = new CurrentLeaders(broker, context);
+  const responses = byTopic([...merged.values()], ({ topicId, index, fetched, error }) => ({
+    partitionIndex: index,
+    errorCode: fetched.error.errorCode,
+    errorMessage: fetched.error.errorMessage,
+    acknowledgeErrorCode: error.errorCode,
+    acknowledgeErrorMessage: error.errorMessage,
+    currentLeader: leaders.of({ topic: "", topicId, index }, fetched.error.errorCode) ?? NO_LEADER,
+    records: fetched,
+    acquiredRecords: fetched.acquired,
+  }));
+  const acquisitionLockTimeoutMs = session.group.config.lockMs;
+  return {
+    errorCode: ErrorCode.NONE,
+    acquisitionLockTimeoutMs,
+    responses,
+    nodeEndpoints: leaders.endpoints(),
+  };
+}

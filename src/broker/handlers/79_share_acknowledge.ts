@@ -1,0 +1,39 @@
+/**
+ * ShareAcknowledge (79): accepts, releases or rejects acquired records, and may close the session (KIP-932).
+ * v2: renews locks (KIP-1222).
+ */
+
+import { ErrorCode } from "../../protocol/error_codes.ts";
+import { shareAcknowledge } from "../../protocol/messages/79_share_acknowledge.ts";
+import { type Handler, handler } from "../../server/registry.ts";
+import type { BrokerContext } from "../context.ts";
+import { CurrentLeaders } from "../current_leaders.ts";
+import { CLOSE_EPOCH } from "../shares/sessions.ts";
+import { acknowledge, byTopic, checkMember, NO_LEADER } from "../shares/share_requests.ts";
+
+const NOTHING = { responses: [], nodeEndpoints: [] };
+
+export function shareAcknowledgeHandler(broker: BrokerContext): Handler {
+  return handler(shareAcknowledge, async (request, context) => {
+    const { sessions } = broker.shares;
+    const refusal = checkMember(broker, request, context);
+    if (refusal !== null) return { ...refusal, ...NOTHING };
+    const session = sessions.advance(request.groupId!, request.memberId!, request.shareSessionEpoch);
+    if (typeof session === "number") return { errorCode: session, ...NOTHING };
+    const results = await acknowledge(broker, request, { session, context });
+    if (request.shareSessionEpoch === CLOSE_EPOCH) sessions.close(session);
+    const leaders = new CurrentLeaders(broker, context);
+    const responses = byTopic(results, ({ topicId, index, error }) => ({
+      partitionIndex: index,
+      ...error,
+      currentLeader: leaders.of({ topic: "", topicId, index }, error.errorCode) ?? NO_LEADER,
+    }));
+    const acquisitionLockTimeoutMs = session.group.config.lockMs;
+    return {
+      errorCode: ErrorCode.NONE,
+      acquisitionLockTimeoutMs,
+      responses,
+      nodeEndpoints: leaders.endpoints(),
+    };
+  });
+}

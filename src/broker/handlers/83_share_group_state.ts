@@ -1,0 +1,45 @@
+/**
+ * InitializeShareGroupState (83), ReadShareGroupState (84), WriteShareGroupState (85), DeleteShareGroupState (86) and
+ * ReadShareGroupStateSummary (87): the requests of brokers to the share coordinator (KIP-932). They differ only in the
+ * fields of a partition. The rules are in coordinator/share.
+ */
+
+import { stateError, type StateOperation } from "../../coordinator/share/state_requests.ts";
+import { begin } from "../../core/steps.ts";
+import { ErrorCode } from "../../protocol/error_codes.ts";
+import { ClusterRight } from "../../security/acl/rights.ts";
+import { type Handler, handler } from "../../server/registry.ts";
+import type { BrokerContext } from "../context.ts";
+import { stateApis } from "../shares/state_client.ts";
+
+export function shareGroupStateHandlers(broker: BrokerContext): Handler[] {
+  return Object.entries(stateApis).map(([type, api]) =>
+    handler(api, function* ({ groupId, topics }, context) {
+      const isAllowed = broker.access.allows(context, ClusterRight.CLUSTER_ACTION);
+      const isEmpty = groupId === "" || topics.some(({ partitions }) => partitions.length === 0);
+      if (isAllowed && isEmpty) return { results: [] };
+      const places = topics.flatMap(({ topicId, partitions }) =>
+        partitions.map((fields) => ({ topicId, fields }))
+      );
+      const asked = yield* begin(places, async ({ topicId, fields: { partition, ...fields } }) => ({
+        partition,
+        ...isAllowed
+          ? await broker.shares.coordinator.ask({ groupId, topicId, partition }, operationOf(type, fields))
+          : stateError(ErrorCode.CLUSTER_AUTHORIZATION_FAILED, "Cluster authorization failed."),
+      }));
+      return asked.then((answers) => {
+        let at = 0;
+        const results = topics.map(({ topicId, partitions: { length } }) => ({
+          topicId,
+          partitions: answers.slice(at, at += length),
+        }));
+        return { results };
+      });
+    }, { overlap: "same" })
+  );
+}
+
+/** The request of each API has the fields of its operation. A summary does not check the leader epoch. */
+function operationOf(type: string, fields: object): StateOperation {
+  return (type === "summary" ? { type } : { ...fields, type }) as StateOperation;
+}

@@ -1,0 +1,42 @@
+/** DeleteShareGroupOffsets (92): deletes the state of a share group without members in some topics (KIP-932). */
+
+import { eachOnce } from "../../core/lists.ts";
+import { ZERO_UUID } from "../../core/uuid.ts";
+import { ErrorCode } from "../../protocol/error_codes.ts";
+import { deleteShareGroupOffsets } from "../../protocol/messages/92_delete_share_group_offsets.ts";
+import { GroupRight } from "../../security/acl/rights.ts";
+import { type Handler, handler } from "../../server/registry.ts";
+import type { BrokerContext } from "../context.ts";
+import { NO_ERROR } from "../shares/led_share.ts";
+import { checkOffsetsChange, failure, topicToChange } from "../shares/share_requests.ts";
+
+/** The message is Kafka's. */
+const NO_STATE = failure(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, "There is no offset information to delete.");
+
+export function deleteShareGroupOffsetsHandler(broker: BrokerContext): Handler {
+  return handler(deleteShareGroupOffsets, async ({ groupId, topics }, context) => {
+    const refusal = checkOffsetsChange(broker, { groupId, right: GroupRight.DELETE }, context);
+    if (refusal !== null) return { ...refusal, responses: [] };
+    const checked = eachOnce(topics.map(({ topicName }) => topicName))
+      .map((topicName) => ({ topicName, topic: topicToChange(broker, topicName, context) }));
+    const topicIds = checked.flatMap(({ topic }) => "id" in topic ? [topic.id] : []);
+    const { errorCode, errorMessage, ...work } = await broker.shares.askGroup(groupId, {
+      type: "delete",
+      topicIds,
+    });
+    if (errorCode !== ErrorCode.NONE) return { errorCode, errorMessage, responses: [] };
+    const results = await broker.shares.changeStates(groupId, "delete", work);
+    const resultsOf = Map.groupBy(results, (_, index) => work.partitions[index]!.topicId);
+    const responses = checked.map(({ topicName, topic }) => {
+      if (!("id" in topic)) return { topicName, topicId: ZERO_UUID, ...topic };
+      const own = resultsOf.get(topic.id);
+      if (own === undefined) return { topicName, topicId: ZERO_UUID, ...NO_STATE };
+      return {
+        topicName,
+        topicId: topic.id,
+        ...own.find((one) => one.errorCode !== ErrorCode.NONE) ?? NO_ERROR,
+      };
+    });
+    return { errorCode, responses };
+  });
+}

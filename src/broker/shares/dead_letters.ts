@@ -1,0 +1,227 @@
+/**
+ * Writes the dead letters of one share partition (KIP-1191): a record in the group's dead-letter topic for each record
+ * that was rejected or delivered too often. A new leader takes up what the old one had not finished, so there may be
+ * two letters for one record.
+ */
+
+import { messageOf } from "../../core/errors.ts";
+import { runSteps } from "../../core/runner.ts";
+import type { Steps } from "../../core/steps.ts";
+import { encodeUtf8 } from "../../core/utf8.ts";
+import type { DeadLetters } from "../../coordinator/share/share_partition.ts";
+import { configResourceKey, ConfigResourceType, type TopicImage } from "../../metadata/image.ts";
+import { backoffMs } from "../../platform/backoff.ts";
+import { ErrorCode, errorInfo } from "../../protocol/error_codes.ts";
+import { DeadLetterHeader } from "../../protocol/records/queue_headers.ts";
+import { BatchBuilder, type RecordToAppend } from "../../records/batch_builder.ts";
+import { type KafkaRecord, recordsOf } from "../../records/record.ts";
+import type { BrokerContext } from "../context.ts";
+import type { LedShare } from "./led_share.ts";
+import { readBatches } from "./share_reads.ts";
+
+/** As in Kafka, a record is archived without its dead letter after this many attempts, unless letters are whole. */
+const MAX_ATTEMPTS = 5;
+const RETRY = { firstMs: 1_000, maxMs: 30_000 };
+/** The most letters, and bytes of their records, that are in memory at a time. */
+const MAX_LETTERS = 1_000;
+const MAX_BYTES = 4 * 1024 * 1024;
+const READ_BYTES = 16 * 1024;
+/** How often, and at which interval, records are looked for that come from remote storage. */
+const REMOTE = { attempts: 100, waitMs: 100 };
+const TOPIC_ENABLED = "errors.deadletterqueue.group.enable";
+
+interface Letter {
+  readonly offset: number;
+  readonly record: RecordToAppend;
+}
+
+/** A reason why letters cannot be written. */
+class LetterError extends Error {
+  readonly isRetriable: boolean;
+
+  constructor(message: string, isRetriable: boolean) {
+    super(message);
+    this.isRetriable = isRetriable;
+  }
+}
+
+export class DeadLetterWriter {
+  readonly #broker: BrokerContext;
+  readonly #share: LedShare;
+  #isRunning = false;
+
+  constructor(broker: BrokerContext, share: LedShare) {
+    this.#broker = broker;
+    this.#share = share;
+  }
+
+  /** Starts to write, if there are dead letters. */
+  start(): void {
+    if (!this.#isRunning && this.#pending.length > 0) void this.#run();
+  }
+
+  get #pending(): DeadLetters[] {
+    return this.#share.state?.deadLetters ?? [];
+  }
+
+  async #run(): Promise<void> {
+    const { timers, random } = this.#broker.platform;
+    this.#isRunning = true;
+    for (let attempt = 1, pending = this.#pending; pending.length > 0; pending = this.#pending) {
+      try {
+        if (this.#share.config.hasDeadLetters) await this.#writeSome(pending);
+        else this.#archive(pending);
+        attempt = 1;
+      } catch (error) {
+        const isRetriable = error instanceof LetterError && error.isRetriable;
+        const retries = this.#share.config.hasWholeLetters || (isRetriable && attempt < MAX_ATTEMPTS);
+        const outcome = retries ? "the records wait" : "the records are dropped";
+        this.#broker.shares.counters.deadLetterFailures++;
+        this.#share.warn(`failed to write dead letters; ${outcome}`, { reason: messageOf(error) });
+        if (retries) await timers.sleep(backoffMs(attempt++, RETRY, random));
+        else this.#archive(pending);
+      }
+    }
+    this.#isRunning = false;
+  }
+
+  #archive(ranges: readonly Pick<DeadLetters, "first" | "last">[]): void {
+    for (const { first, last } of ranges) this.#share.state?.onDeadLetters(first, last);
+    this.#share.flush();
+  }
+
+  /** A batch that is refused for good does not hold up the others. */
+  async #writeSome(pending: readonly DeadLetters[]): Promise<void> {
+    const { shares, platform } = this.#broker;
+    const topic = await this.#topic();
+    const letters = await runSteps(this.#letters(pending), { loop: platform, what: "dead letters" });
+    const index = this.#share.key.partition % topic.partitions.length;
+    let failure: LetterError | null = null;
+    for (const { bytes, offsets } of batchesOf(letters, this.#maxBatchBytes(topic))) {
+      const { errorCode, errorMessage } = await shares.leaders.append(topic, index, bytes);
+      if (errorCode === ErrorCode.NONE) {
+        shares.counters.deadLetters += offsets.length;
+        this.#archive(offsets.map((offset) => ({ first: offset, last: offset })));
+        continue;
+      }
+      const { name, retriable } = errorInfo(errorCode);
+      failure = new LetterError(`produce to "${topic.name}": ${errorMessage ?? name}`, retriable);
+      if (retriable) break;
+    }
+    if (failure !== null) throw failure;
+  }
+
+  /** The dead-letter topic, which is created if the cluster allows that. Throws when it may not be used. */
+  async #topic(): Promise<TopicImage> {
+    const { config, metadata, autoTopics } = this.#broker;
+    const name = this.#share.config.deadLetterTopic;
+    const prefix = config.get("errors.deadletterqueue.topic.name.prefix");
+    if (!name.startsWith(prefix)) {
+      const expected = `errors.deadletterqueue.topic.name.prefix "${prefix}"`;
+      throw new LetterError(`the name of the topic "${name}" does not begin with ${expected}`, false);
+    }
+    const creates = config.get("errors.deadletterqueue.auto.create.topics.enable");
+    if (metadata.topic(name) === undefined && creates) {
+      const configs = { [TOPIC_ENABLED]: "true", "message.timestamp.type": "CreateTime" };
+      await autoTopics.create({ name, partitions: -1, replicationFactor: -1, configs });
+    }
+    const topic = metadata.topic(name);
+    if (topic === undefined) throw new LetterError(`the topic "${name}" does not exist`, creates);
+    if (this.#topicConfig(topic, TOPIC_ENABLED)?.trim().toLowerCase() === "true") return topic;
+    throw new LetterError(`the topic "${name}" does not have ${TOPIC_ENABLED}=true`, false);
+  }
+
+  #topicConfig({ name }: TopicImage, config: string): string | undefined {
+    return this.#broker.metadata.image.configs.get(configResourceKey(ConfigResourceType.TOPIC, name))?.get(
+      config,
+    );
+  }
+
+  #maxBatchBytes(topic: TopicImage): number {
+    return Number(this.#topicConfig(topic, "max.message.bytes")) ||
+      this.#broker.config.get("message.max.bytes");
+  }
+
+  /** The first letters of these ranges. */
+  *#letters(pending: readonly DeadLetters[]): Steps<Letter[]> {
+    const letters: Letter[] = [];
+    let read = { records: new Map<number, KafkaRecord>(), endOffset: 0 };
+    let bytes = 0;
+    for (const range of pending) {
+      for (let offset = range.first; offset <= range.last; offset++) {
+        if (letters.length >= MAX_LETTERS || bytes >= MAX_BYTES) return letters;
+        if (this.#share.config.copiesRecords && offset >= read.endOffset) read = yield* this.#read(offset);
+        const record = this.#letter(range, offset, read.records.get(offset));
+        bytes += record.value?.length ?? 0;
+        letters.push({ offset, record });
+        yield;
+      }
+    }
+    return letters;
+  }
+
+  /** The records from `offset` on. Those that retention or compaction has deleted are missing. */
+  *#read(offset: number): Steps<{ records: Map<number, KafkaRecord>; endOffset: number }> {
+    const limits = { offset, maxBytes: READ_BYTES, readCommitted: false };
+    for (let attempt = 1;; attempt++) {
+      const { errorCode, batches } = yield* readBatches(this.#broker, this.#share.partition, limits);
+      if (errorCode === ErrorCode.OFFSET_OUT_OF_RANGE) return { records: new Map(), endOffset: offset + 1 };
+      if (batches.length > 0) {
+        const records = batches.flatMap(({ view }) => view.isControl ? [] : [...recordsOf(view)]);
+        return {
+          records: new Map(records.map((one) => [one.offset, one])),
+          endOffset: batches.at(-1)!.lastOffset + 1,
+        };
+      }
+      if (errorCode !== ErrorCode.NONE || attempt === REMOTE.attempts) {
+        const { name } = errorInfo(errorCode || ErrorCode.REQUEST_TIMED_OUT);
+        throw new LetterError(`read offset ${offset}: ${name}`, true);
+      }
+      yield this.#broker.platform.timers.sleep(REMOTE.waitMs);
+    }
+  }
+
+  /** The messages are Kafka's. */
+  #letter(
+    { count, isRejected, reason }: DeadLetters,
+    offset: number,
+    original?: KafkaRecord,
+  ): RecordToAppend {
+    const { key: { groupId, partition }, partition: { topic }, config: { hasWholeLetters } } = this.#share;
+    const message = isRejected
+      ? "Offset rejected by client."
+      : "Offset delivery count exceeded the threshold.";
+    const facts = {
+      ...{ topic, partition, offset, group: groupId, deliveryCount: count, message },
+      ...hasWholeLetters && reason !== null && { reason },
+    };
+    const headers = Object.entries(facts).map(([name, value]) => ({
+      key: DeadLetterHeader[name as keyof typeof DeadLetterHeader],
+      value: encodeUtf8(String(value)),
+    }));
+    return {
+      timestamp: this.#broker.platform.clock.wallMs(),
+      key: original?.key ?? null,
+      value: original?.value ?? null,
+      headers: hasWholeLetters ? [...original?.headers ?? [], ...headers] : headers,
+    };
+  }
+}
+
+/** Batches of at most `maxBytes`, unless a single letter is larger, and the offsets that each is about. */
+function* batchesOf(
+  letters: readonly Letter[],
+  maxBytes: number,
+): Generator<{ bytes: Uint8Array; offsets: number[] }> {
+  let builder = new BatchBuilder();
+  let offsets: number[] = [];
+  for (const { offset, record } of letters) {
+    if (offsets.length > 0 && builder.uncompressedBytesWith(record) > maxBytes) {
+      yield { bytes: builder.build(), offsets };
+      [builder, offsets] = [new BatchBuilder(), []];
+    }
+    builder.append(record);
+    offsets.push(offset);
+  }
+  yield { bytes: builder.build(), offsets };
+}

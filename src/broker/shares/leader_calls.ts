@@ -1,0 +1,103 @@
+/** The requests that share groups send to the leaders of partitions, which may be this broker: ListOffsets and Produce. */
+
+import { ByteReader, ByteWriter } from "../../core/bytes.ts";
+import { messageOf } from "../../core/errors.ts";
+import { runSteps } from "../../core/runner.ts";
+import { outcomeOf } from "../../core/steps.ts";
+import type { TopicImage } from "../../metadata/image.ts";
+import { codecOf } from "../../protocol/codec.ts";
+import { ErrorCode } from "../../protocol/error_codes.ts";
+import { produce } from "../../protocol/messages/00_produce.ts";
+import { listOffsets } from "../../protocol/messages/02_list_offsets.ts";
+import type { RequestError } from "../../protocol/refusals.ts";
+import type { Api, Decoded, Encodable, Message } from "../../protocol/schema.ts";
+import { NODE } from "../../security/principal.ts";
+import type { ConnectionInfo, Handler } from "../../server/registry.ts";
+import type { BrokerContext } from "../context.ts";
+import { produceHandler } from "../handlers/00_produce.ts";
+import { listOffsetsHandler } from "../handlers/02_list_offsets.ts";
+import type { Peers } from "../peers.ts";
+
+/** The special timestamps of ListOffsets. */
+export const LATEST = -1;
+export const EARLIEST = -2;
+
+const TIMEOUT_MS = 10_000;
+const NOWHERE = { host: "", port: -1 };
+
+/** The "connection" of the requests of this broker to itself. */
+const SELF: ConnectionInfo = {
+  ...{ id: -1, listener: "", local: NOWHERE, remote: NOWHERE, principal: NODE, gate: null },
+  sendsFiles: false,
+  closed: false,
+  close() {},
+  survives: () => false,
+  mute() {},
+  onClose: () => () => {},
+};
+
+export class LeaderCalls {
+  readonly #broker: BrokerContext;
+  readonly #peers: Peers;
+
+  constructor(broker: BrokerContext, peers: Peers) {
+    this.#broker = broker;
+    this.#peers = peers;
+  }
+
+  /** The first offset at or after a timestamp; -1 when there is none. */
+  async offsetAt(topic: TopicImage, index: number, timestamp: number): Promise<number | RequestError> {
+    const response = await this.#send({ topic, index }, { api: listOffsets, local: listOffsetsHandler }, {
+      replicaId: -1,
+      isolationLevel: 0,
+      timeoutMs: TIMEOUT_MS,
+      topics: [{ name: topic.name, partitions: [{ partitionIndex: index, timestamp }] }],
+    });
+    if (!("topics" in response)) return response;
+    const { errorCode, offset } = response.topics[0]!.partitions[0]!;
+    return errorCode === ErrorCode.NONE ? offset : { errorCode, errorMessage: null };
+  }
+
+  /** Appends a batch, and waits until it is replicated. */
+  async append(topic: TopicImage, index: number, records: Uint8Array): Promise<RequestError> {
+    const response = await this.#send({ topic, index }, { api: produce, local: produceHandler }, {
+      transactionalId: null,
+      acks: -1,
+      timeoutMs: TIMEOUT_MS,
+      topicData: [{ name: topic.name, topicId: topic.id, partitionData: [{ index, records }] }],
+    });
+    return "responses" in response ? response.responses[0]!.partitionResponses[0]! : response;
+  }
+
+  async #send<A extends Api>(
+    { topic, index }: { readonly topic: TopicImage; readonly index: number },
+    { api, local }: { readonly api: A; readonly local: (broker: BrokerContext) => Handler },
+    request: Encodable<A["request"]>,
+  ): Promise<Decoded<A["response"]> | RequestError> {
+    const { nodeId, platform } = this.#broker;
+    const leader = topic.partitions[index]?.leader;
+    if (leader === undefined || leader < 0) {
+      return { errorCode: ErrorCode.LEADER_NOT_AVAILABLE, errorMessage: null };
+    }
+    if (leader !== nodeId) {
+      return await this.#peers.send(leader, api, request).catch((error) => ({
+        errorCode: ErrorCode.NETWORK_EXCEPTION,
+        errorMessage: messageOf(error),
+      }));
+    }
+    const apiVersion = api.request.versions.max;
+    const receivedMs = platform.clock.monotonicMs();
+    const context = { apiVersion, correlationId: 0, clientId: null, connection: SELF, receivedMs };
+    const work = local(this.#broker).handle(decoded<A["request"]>(api.request, apiVersion, request), context);
+    const response = await runSteps(outcomeOf(work), { loop: platform, what: api.name });
+    return decoded<A["response"]>(api.response, apiVersion, response);
+  }
+}
+
+/** A message as its receiver gets it, with all defaults. */
+function decoded<M extends Message>(message: M, version: number, body: Encodable<M>): Decoded<M> {
+  const writer = new ByteWriter(256);
+  const codec = codecOf(message, version);
+  codec.encode(writer, body);
+  return codec.decode(new ByteReader(writer.written));
+}

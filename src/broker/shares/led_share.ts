@@ -1,0 +1,323 @@
+/**
+ * Runs a share partition on the leader of its partition: loads its state, stores its changes, keeps its timer, and wakes
+ * the fetches that wait for it. It lives for one leader epoch.
+ */
+
+import type { Moment } from "../../coordinator/shard.ts";
+import { type AcknowledgementBatch, invalidState } from "../../coordinator/share/acknowledgements.ts";
+import { SharePartition } from "../../coordinator/share/share_partition.ts";
+import type { ShareKey, StateResponse } from "../../coordinator/share/state_requests.ts";
+import type { StateWrite } from "../../coordinator/share/types.ts";
+import { isoDurationMs } from "../../config/rules.ts";
+import type { Timer } from "../../platform/platform.ts";
+import { ErrorCode, errorInfo } from "../../protocol/error_codes.ts";
+import type { RequestError } from "../../protocol/refusals.ts";
+import type { BrokerContext } from "../context.ts";
+import type { FetchWaiter } from "../fetch/watch.ts";
+import type { Partition } from "../partition.ts";
+import { DeadLetterWriter } from "./dead_letters.ts";
+import { EARLIEST, LATEST } from "./leader_calls.ts";
+import type { ShareConfig } from "./share_config.ts";
+import { readableEnd } from "./share_reads.ts";
+import { isUnavailable } from "./state_client.ts";
+
+/** A fetch that waits for records. */
+export interface ShareWaiter {
+  /** Tries to acquire records; resolves when that is over. Never rejects. */
+  attempt(): Promise<void>;
+}
+
+export interface LedShareParts {
+  readonly broker: BrokerContext;
+  readonly groupId: string;
+  readonly partition: Partition;
+  readonly config: () => ShareConfig;
+  readonly onClosed: () => void;
+}
+
+export const NO_ERROR: RequestError = { errorCode: ErrorCode.NONE, errorMessage: null };
+const NOT_LEADER: RequestError = { errorCode: ErrorCode.NOT_LEADER_OR_FOLLOWER, errorMessage: null };
+
+/** Deadlines that are closer together are handled in one tick. */
+const MIN_TICK_MS = 5;
+/** How long a share partition stays in memory without sessions, besides its longest back-off. */
+const IDLE_MS = 300_000;
+
+export class LedShare implements FetchWaiter {
+  readonly isWaiting = false;
+  readonly key: ShareKey;
+  readonly partition: Partition;
+  /** In the order in which they came. */
+  readonly waiters = new Set<ShareWaiter>();
+  /** The average of the last read, which gives the size of the next one; 0 before the first. */
+  bytesPerRecord = 0;
+  readonly #parts: LedShareParts;
+  readonly #leaderEpoch: number;
+  readonly #deadLetters: DeadLetterWriter;
+  /** Without sessions it is idle. The offsets of an empty group may be altered, so it loads them again after that. */
+  #phase: "idle" | "loading" | "serving" = "idle";
+  #state: SharePartition | null = null;
+  #error: RequestError | null = null;
+  #stateEpoch = 0;
+  #storedStartOffset = -1;
+  /** Resolves when the write in flight has ended; null without one. */
+  #writing: Promise<void> | null = null;
+  #isReading = false;
+  /** The acknowledgements that wait for the next write. */
+  #unsent: ((error: RequestError) => void)[] = [];
+  #timer: Timer | undefined;
+  #timerAtMs = Infinity;
+  #idleTimer: Timer | undefined;
+  #wake: "none" | "running" | "again" = "none";
+
+  constructor(parts: LedShareParts) {
+    const { groupId, partition } = parts;
+    this.#parts = parts;
+    this.partition = partition;
+    this.key = { groupId, topicId: partition.topicId, partition: partition.index };
+    this.#leaderEpoch = partition.leaderEpoch;
+    this.#deadLetters = new DeadLetterWriter(parts.broker, this);
+    for (const place of this.#places) place.add(this);
+  }
+
+  get config(): ShareConfig {
+    return this.#parts.config();
+  }
+
+  /** Why it has ended; null while it runs. */
+  get error(): RequestError | null {
+    const { isLeader, leaderEpoch } = this.partition;
+    if (this.#error === null && (!isLeader || leaderEpoch !== this.#leaderEpoch)) this.close(NOT_LEADER);
+    return this.#error;
+  }
+
+  /** Null until it is loaded, and after it has ended. */
+  get state(): SharePartition | null {
+    if (this.error !== null || this.#state === null) return null;
+    this.#state.settings = this.config;
+    return this.#state;
+  }
+
+  /** The state for a fetch, without the records that retention has deleted. */
+  get stateToFetch(): SharePartition | null {
+    const state = this.#phase === "serving" ? this.state : null;
+    const deleted = state?.onLogStart(this.partition.toldStartOffset) ?? 0;
+    if (deleted === 0) return state;
+    this.#parts.broker.shares.counters.deleted += deleted;
+    this.warn("records were deleted before a share group had finished them", { offsets: deleted });
+    this.flush();
+    return state;
+  }
+
+  now(): Moment {
+    const { clock } = this.#parts.broker.platform;
+    return { monotonicMs: clock.monotonicMs(), wallMs: clock.wallMs() };
+  }
+
+  /** To be called for each fetch. */
+  use(): void {
+    if (this.#phase !== "idle") return;
+    this.#idleTimer?.cancel();
+    this.#phase = "loading";
+    void this.#load();
+  }
+
+  /** The group has no session on this broker any more. Writes and dead letters go on. */
+  onIdle(): void {
+    if (this.#phase === "loading") return this.close(NOT_LEADER);
+    if (this.#phase === "idle") return;
+    this.#phase = "idle";
+    const { backoffMs, maxBackoffMs } = this.config;
+    const idleMs = Math.min(IDLE_MS + (backoffMs > 0 ? Math.max(backoffMs, maxBackoffMs) : 0), 0x7fffffff);
+    this.#idleTimer = this.#parts.broker.platform.timers.after(idleMs, () => this.close(NOT_LEADER));
+  }
+
+  /** Resolves when the acknowledgements are stored or refused. */
+  acknowledge(
+    member: string,
+    batches: readonly AcknowledgementBatch[],
+  ): RequestError | Promise<RequestError> {
+    const outcome = this.state?.acknowledge(member, batches, this.now()) ?? this.error ??
+      invalidState("The state of the share partition is not loaded yet.");
+    const stored = outcome === true
+      ? new Promise<RequestError>((resolve) => this.#unsent.push(resolve))
+      : outcome || NO_ERROR;
+    this.flush();
+    return stored;
+  }
+
+  release(member: string): void {
+    this.state?.release(member);
+    this.flush();
+  }
+
+  /** Carries out what follows from a change of the state. */
+  flush(): void {
+    const { state } = this;
+    if (state === null) return;
+    const now = this.now();
+    this.#parts.broker.shares.counters.expiredLocks += state.tick(now);
+    const write = this.#isReading ? null : state.takeWrite();
+    if (write !== null) this.#writing = this.#write(state, write);
+    this.#arm(state.nextDeadlineMs(now), now);
+    this.#wakeWaiters();
+  }
+
+  close(error: RequestError): void {
+    if (this.#error !== null) return;
+    this.#error = error;
+    this.#timer?.cancel();
+    this.#idleTimer?.cancel();
+    for (const place of this.#places) place.delete(this);
+    for (const resolve of this.#unsent.splice(0)) resolve(error);
+    this.#parts.onClosed();
+    this.#wakeWaiters();
+  }
+
+  /** Logs a problem of this group and partition, unless the same was logged just before. */
+  warn(message: string, fields: Readonly<Record<string, string | number>>): void {
+    const { topic, index } = this.partition;
+    this.#parts.broker.shares.warn(message, { group: this.key.groupId, topic, partition: index, ...fields });
+  }
+
+  onReadable(): void {
+    this.#wakeWaiters();
+  }
+
+  onMoved(): void {}
+
+  /** The partition has another leader or start offset, or records have come from remote storage. */
+  finish(): void {
+    if (this.error === null) this.#wakeWaiters();
+  }
+
+  get #places() {
+    const { readers, committedReaders, storedReaders } = this.partition.fetches;
+    return [readers, committedReaders, storedReaders];
+  }
+
+  async #load(): Promise<void> {
+    while (this.#writing !== null) await this.#writing;
+    this.#isReading = true;
+    const stored = await this.#parts.broker.shares.states
+      .ask(this.key, { type: "read", leaderEpoch: this.#leaderEpoch }, () => this.error === null);
+    const isStored = stored.errorCode === ErrorCode.NONE;
+    const startOffset = !isStored
+      ? clientError(stored)
+      : stored.startOffset >= 0
+      ? stored.startOffset
+      : await this.#reset(stored);
+    this.#isReading = false;
+    if (typeof startOffset !== "number") return this.close(startOffset);
+    // Back-offs are only in memory, and finding the delayed records again takes time.
+    const isSame = stored.stateEpoch === this.#stateEpoch && stored.startOffset === this.#storedStartOffset &&
+      stored.stateBatches.length > 0 && (this.#state?.counts.waiting ?? 0) > 0;
+    if (!isSame) this.#state = new SharePartition({ ...stored, startOffset }, this.config, this.now());
+    this.#stateEpoch = stored.stateEpoch;
+    this.#storedStartOffset = startOffset;
+    this.#phase = "serving";
+    this.flush();
+    this.#deadLetters.start();
+  }
+
+  /**
+   * Finds the first offset of a new group, and stores it. Kafka stores it only with the first acknowledgement, so that a
+   * new leader may choose a later one and skip records.
+   */
+  async #reset({ stateEpoch }: StateResponse): Promise<number | RequestError> {
+    const { metadata, shares: { leaders, states } } = this.#parts.broker;
+    const { reset } = this.config;
+    const topic = metadata.topicById(this.key.topicId);
+    if (topic === undefined) return NOT_LEADER;
+    const timestamp = reset === "latest"
+      ? LATEST
+      : reset === "earliest"
+      ? EARLIEST
+      : Math.max(0, this.now().wallMs - isoDurationMs(reset));
+    // The end is asked for first: a record that comes between the two requests must not be skipped.
+    const latest = await leaders.offsetAt(topic, this.key.partition, LATEST);
+    const found = timestamp === LATEST
+      ? latest
+      : await leaders.offsetAt(topic, this.key.partition, timestamp);
+    const startOffset = found === -1 ? latest : found;
+    if (typeof startOffset !== "number") {
+      return errorInfo(startOffset.errorCode).retriable ? NOT_LEADER : startOffset;
+    }
+    const write = { startOffset, deliveryCompleteCount: 0, stateBatches: [], checkpoint: null };
+    const written = await states.ask(this.key, {
+      type: "write",
+      stateEpoch,
+      leaderEpoch: this.#leaderEpoch,
+      ...write,
+    });
+    return written.errorCode === ErrorCode.NONE ? startOffset : clientError(written);
+  }
+
+  async #write(state: SharePartition, write: StateWrite): Promise<void> {
+    const waiting = this.#unsent.splice(0);
+    const epochs = { stateEpoch: this.#stateEpoch, leaderEpoch: this.#leaderEpoch };
+    const response = await this.#parts.broker.shares.states
+      .ask(this.key, { type: "write", ...epochs, ...write }, () => this.error === null);
+    const isStored = response.errorCode === ErrorCode.NONE;
+    const error = isStored ? NO_ERROR : clientError(response);
+    this.#writing = null;
+    state.onWritten(write, isStored, this.now());
+    for (const resolve of waiting) resolve(error);
+    if (isStored) this.#storedStartOffset = write.startOffset;
+    else if (this.error === null) {
+      const reason = response.errorMessage ?? errorInfo(response.errorCode).name;
+      this.warn("failed to store the state of a share group", { reason });
+      if (!isUnavailable(response.errorCode)) this.close(error);
+    }
+    this.flush();
+    this.#deadLetters.start();
+  }
+
+  /** One timer at the next deadline; one that is set for earlier stays, because a tick too many does nothing. */
+  #arm(deadlineMs: number, now: Moment): void {
+    if (deadlineMs >= this.#timerAtMs) return;
+    this.#timer?.cancel();
+    this.#timerAtMs = deadlineMs;
+    const delayMs = Math.min(Math.max(MIN_TICK_MS, Math.ceil(deadlineMs - now.monotonicMs)), 0x7fffffff);
+    this.#timer = this.#parts.broker.platform.timers.after(delayMs, () => {
+      this.#timerAtMs = Infinity;
+      this.flush();
+    });
+  }
+
+  /** Whether a fetch may find something to acquire, or an error. */
+  get #hasNews(): boolean {
+    if (this.error !== null) return true;
+    return (this.stateToFetch?.nextOffset ?? Infinity) <
+      readableEnd(this.partition, this.config.readCommitted);
+  }
+
+  #wakeWaiters(): void {
+    if (this.#wake !== "none") this.#wake = "again";
+    else if (this.waiters.size > 0) void this.#serveWaiters();
+  }
+
+  /** One after the other while there is something, so that a record does not wake a hundred fetches. */
+  async #serveWaiters(): Promise<void> {
+    this.#wake = "again";
+    while (this.#wake === "again") {
+      await this.#parts.broker.platform.timers.yield();
+      this.#wake = "running" as "running" | "again";
+      for (const waiter of [...this.waiters]) {
+        if (!this.#hasNews) break;
+        await waiter.attempt();
+      }
+    }
+    this.#wake = "none";
+  }
+}
+
+/** The error for a client whose request needed the share coordinator. */
+function clientError({ errorCode, errorMessage }: StateResponse): RequestError {
+  if (isUnavailable(errorCode)) return { errorCode: ErrorCode.COORDINATOR_NOT_AVAILABLE, errorMessage };
+  if (errorCode === ErrorCode.FENCED_LEADER_EPOCH || errorCode === ErrorCode.FENCED_STATE_EPOCH) {
+    return NOT_LEADER;
+  }
+  const isKept = errorCode === ErrorCode.UNKNOWN_TOPIC_OR_PARTITION;
+  return { errorCode: isKept ? errorCode : ErrorCode.UNKNOWN_SERVER_ERROR, errorMessage };
+}

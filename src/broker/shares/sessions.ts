@@ -1,0 +1,169 @@
+/**
+ * The share sessions of a broker (KIP-932), and the share partitions that they use. A member has one session on each
+ * broker. When it ends, also by the loss of its connection, the member's records are released.
+ */
+
+import type { Uuid } from "../../core/ids.ts";
+import { configResourceKey, ConfigResourceType, type MetadataImage } from "../../metadata/image.ts";
+import { ErrorCode } from "../../protocol/error_codes.ts";
+import type { ConnectionInfo } from "../../server/registry.ts";
+import type { BrokerContext } from "../context.ts";
+import type { Partition } from "../partition.ts";
+import { LedShare } from "./led_share.ts";
+import { type ShareConfig, shareConfigOf, shareVersion } from "./share_config.ts";
+
+/** The epochs that open and close a session. */
+export const OPEN_EPOCH = 0;
+export const CLOSE_EPOCH = -1;
+
+export interface SessionPartition {
+  readonly topicId: Uuid;
+  readonly index: number;
+  /** Whether the next response must have the partition even without records: it is new, or had an error. */
+  isOwed: boolean;
+}
+
+export function partitionKey(topicId: Uuid, index: number): string {
+  return `${topicId}:${index}`;
+}
+
+export interface ShareSession {
+  readonly group: SessionGroup;
+  readonly memberId: string;
+  /** By {@link partitionKey}. */
+  readonly partitions: Map<string, SessionPartition>;
+  nextEpoch: number;
+  /** The fetch that is not answered yet. */
+  fetch: { finish(): void } | null;
+  /** Stops watching the connection. */
+  unwatch: () => void;
+}
+
+/** The sessions and share partitions of one group on this broker. */
+class SessionGroup {
+  readonly groupId: string;
+  /** By member id. */
+  readonly sessions = new Map<string, ShareSession>();
+  readonly shares = new Map<Partition, LedShare>();
+  readonly #broker: BrokerContext;
+  readonly #onChange: () => void;
+  #cached: { readonly image: MetadataImage; readonly config: ShareConfig } | null = null;
+
+  constructor(broker: BrokerContext, groupId: string, onChange: () => void) {
+    this.#broker = broker;
+    this.groupId = groupId;
+    this.#onChange = onChange;
+  }
+
+  get config(): ShareConfig {
+    const { metadata: { image }, config } = this.#broker;
+    if (this.#cached?.image !== image) {
+      const overrides = image.configs.get(configResourceKey(ConfigResourceType.GROUP, this.groupId));
+      this.#cached = { image, config: shareConfigOf(config, overrides, shareVersion(image)) };
+    }
+    return this.#cached.config;
+  }
+
+  /** The share partition for a partition that is led here; it begins to load if necessary. */
+  use(partition: Partition): LedShare {
+    let share = this.shares.get(partition);
+    if (share === undefined || share.error !== null) {
+      const onClosed = () => (this.shares.delete(partition), this.#onChange());
+      share = new LedShare({
+        broker: this.#broker,
+        groupId: this.groupId,
+        partition,
+        config: () => this.config,
+        onClosed,
+      });
+      this.shares.set(partition, share);
+    }
+    share.use();
+    return share;
+  }
+}
+
+export class ShareSessions {
+  readonly groups = new Map<string, SessionGroup>();
+  readonly #broker: BrokerContext;
+  #size = 0;
+
+  constructor(broker: BrokerContext) {
+    this.#broker = broker;
+  }
+
+  get size(): number {
+    return this.#size;
+  }
+
+  /** Opens a session, or returns an error code. One that replaces another keeps the member's locks. */
+  open(groupId: string, memberId: string, connection: ConnectionInfo): ShareSession | number {
+    let group = this.groups.get(groupId);
+    const before = group?.sessions.get(memberId);
+    if (before !== undefined) this.#remove(before);
+    if (this.#size >= this.#broker.config.get("group.share.max.share.sessions")) {
+      return ErrorCode.SHARE_SESSION_LIMIT_REACHED;
+    }
+    group ??= new SessionGroup(this.#broker, groupId, () => this.#dropIfUnused(groupId));
+    this.groups.set(groupId, group);
+    const session: ShareSession = {
+      group,
+      memberId,
+      partitions: new Map(),
+      nextEpoch: 1,
+      fetch: null,
+      unwatch() {},
+    };
+    group.sessions.set(memberId, session);
+    this.#size++;
+    session.unwatch = connection.onClose(() => this.close(session));
+    return this.isOpen(session) ? session : ErrorCode.SHARE_SESSION_NOT_FOUND;
+  }
+
+  /** The session of a request with this epoch, or an error code. */
+  advance(groupId: string, memberId: string, epoch: number): ShareSession | number {
+    if (epoch === OPEN_EPOCH) return ErrorCode.INVALID_SHARE_SESSION_EPOCH;
+    const session = this.groups.get(groupId)?.sessions.get(memberId);
+    if (session === undefined) return ErrorCode.SHARE_SESSION_NOT_FOUND;
+    if (epoch === CLOSE_EPOCH) return session;
+    if (epoch !== session.nextEpoch) return ErrorCode.INVALID_SHARE_SESSION_EPOCH;
+    session.nextEpoch = epoch === 0x7fffffff ? 1 : epoch + 1;
+    return session;
+  }
+
+  isOpen(session: ShareSession): boolean {
+    return session.group.sessions.get(session.memberId) === session;
+  }
+
+  /** Ends a session and releases the member's records. */
+  close(session: ShareSession): void {
+    if (!this.isOpen(session)) return;
+    const { group, memberId } = session;
+    this.#remove(session);
+    for (const share of [...group.shares.values()]) {
+      share.release(memberId);
+      if (group.sessions.size === 0) share.onIdle();
+    }
+    this.#dropIfUnused(group.groupId);
+  }
+
+  /** Ends all sessions and share partitions, without storing anything. */
+  closeAll(errorCode: number): void {
+    for (const { sessions, shares } of [...this.groups.values()]) {
+      for (const share of [...shares.values()]) share.close({ errorCode, errorMessage: null });
+      for (const session of [...sessions.values()]) this.close(session);
+    }
+  }
+
+  #remove(session: ShareSession): void {
+    session.group.sessions.delete(session.memberId);
+    this.#size--;
+    session.unwatch();
+    session.fetch?.finish();
+  }
+
+  #dropIfUnused(groupId: string): void {
+    const group = this.groups.get(groupId);
+    if (group?.sessions.size === 0 && group.shares.size === 0) this.groups.delete(groupId);
+  }
+}

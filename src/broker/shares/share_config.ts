@@ -1,0 +1,49 @@
+/** The configs of a share group that the leaders of its partitions use. */
+
+import type { BrokerConfig, Overrides } from "../../config/broker_config.ts";
+import type { ShareSettings } from "../../coordinator/share/types.ts";
+import { SHARE_VERSION } from "../../metadata/features.ts";
+import type { MetadataImage } from "../../metadata/image.ts";
+import { groupValue } from "../groups/group_config.ts";
+
+export interface ShareConfig extends ShareSettings {
+  readonly readCommitted: boolean;
+  /** `share.auto.offset.reset`. */
+  readonly reset: string;
+  readonly deadLetterTopic: string;
+  /** Whether a dead letter has the key and value of its record. */
+  readonly copiesRecords: boolean;
+  /** Whether it has the headers and the worker's reason too, and a record stays until its dead letter is written. */
+  readonly hasWholeLetters: boolean;
+}
+
+/** 0 refuses share groups, 1 serves them, 2 adds dead letters. */
+export function shareVersion({ features }: MetadataImage): number {
+  return features.get(SHARE_VERSION) ?? 0;
+}
+
+export function shareConfigOf(
+  config: BrokerConfig,
+  overrides: Overrides | undefined,
+  version: number,
+): ShareConfig {
+  const group = { config, overrides };
+  const deadLetterTopic = groupValue(group, "errors.deadletterqueue.topic.name");
+  const hasWholeLetters = groupValue(group, "errors.deadletterqueue.whole.record.enable");
+  return {
+    lockMs: groupValue(group, "share.record.lock.duration.ms"),
+    deliveryLimit: groupValue(group, "share.delivery.count.limit"),
+    maxLocks: groupValue(group, "share.partition.max.record.locks"),
+    mayRenew: groupValue(group, "share.renew.acknowledge.enable"),
+    hasDeadLetters: version >= 2 && deadLetterTopic !== "",
+    backoffMs: groupValue(group, "share.retry.backoff.ms"),
+    maxBackoffMs: groupValue(group, "share.retry.backoff.max.ms"),
+    delays: groupValue(group, "share.delayed.delivery.enable"),
+    ordersKeys: groupValue(group, "share.key.order.enable"),
+    readCommitted: groupValue(group, "share.isolation.level") === "read_committed",
+    reset: groupValue(group, "share.auto.offset.reset"),
+    deadLetterTopic,
+    copiesRecords: hasWholeLetters || groupValue(group, "errors.deadletterqueue.copy.record.enable"),
+    hasWholeLetters,
+  };
+}

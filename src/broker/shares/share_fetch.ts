@@ -1,0 +1,217 @@
+/**
+ * The fetch of one ShareFetch request: acquires records of the session's partitions, and waits while there are none. It
+ * reads only about as much as it may acquire, and returns only the batches with acquired records.
+ */
+
+import type { BytesSource } from "../../core/byte_writer.ts";
+import { runSteps } from "../../core/runner.ts";
+import type { Steps } from "../../core/steps.ts";
+import type { AcquiredRange, Acquisition, Demand } from "../../coordinator/share/acquisition.ts";
+import type { Timer } from "../../platform/platform.ts";
+import { ErrorCode } from "../../protocol/error_codes.ts";
+import type { RequestError } from "../../protocol/refusals.ts";
+import type { BrokerContext } from "../context.ts";
+import { type LedShare, NO_ERROR, type ShareWaiter } from "./led_share.ts";
+import { readableEnd, type ReadBatch, readBatches } from "./share_reads.ts";
+
+export interface FetchLimits extends Demand {
+  readonly minBytes: number;
+  readonly maxBytes: number;
+  readonly maxWaitMs: number;
+}
+
+/** The result for one partition. */
+export class Fetched implements BytesSource {
+  error: RequestError;
+  acquired: readonly AcquiredRange[] = [];
+  byteLength = 0;
+  readonly #batches: Uint8Array[] = [];
+
+  constructor(error = NO_ERROR) {
+    this.error = error;
+  }
+
+  add(batch: Uint8Array): void {
+    this.#batches.push(batch);
+    this.byteLength += batch.length;
+  }
+
+  writeTo(target: Uint8Array): void {
+    let at = 0;
+    for (const batch of this.#batches) {
+      target.set(batch, at);
+      at += batch.length;
+    }
+  }
+}
+
+/** The size of a read while that of records is unknown, and the largest. */
+const FIRST_READ_BYTES = 64 * 1024;
+const MAX_READ_BYTES = 1024 * 1024;
+
+export class ShareFetch implements ShareWaiter {
+  /** A partition has no result if it is still loading, or has reached its limit of locks. */
+  readonly result: Promise<ReadonlyMap<LedShare, Fetched>>;
+  readonly #broker: BrokerContext;
+  readonly #shares: readonly LedShare[];
+  readonly #limits: FetchLimits;
+  readonly #outcome = Promise.withResolvers<ReadonlyMap<LedShare, Fetched>>();
+  readonly #fetched = new Map<LedShare, Fetched>();
+  readonly #timer: Timer | undefined;
+  #records = 0;
+  #bytes = 0;
+  #running: Promise<void> | null = null;
+  #isWanted = false;
+  #isOverdue: boolean;
+  #isDone = false;
+
+  constructor(broker: BrokerContext, shares: readonly LedShare[], limits: FetchLimits) {
+    this.#broker = broker;
+    this.#shares = shares;
+    this.#limits = limits;
+    this.result = this.#outcome.promise;
+    this.#isOverdue = limits.maxWaitMs <= 0;
+    for (const share of shares) share.waiters.add(this);
+    this.#timer = this.#isOverdue ? undefined : broker.platform.timers.after(limits.maxWaitMs, () => {
+      this.#isOverdue = true;
+      void this.attempt();
+    });
+    void this.attempt();
+  }
+
+  attempt(): Promise<void> {
+    this.#isWanted = true;
+    return this.#running ??= this.#run().finally(() => {
+      this.#running = null;
+      if (this.#isWanted && !this.#isDone) void this.attempt();
+    });
+  }
+
+  /** Ends the fetch with what it has. */
+  finish(): void {
+    this.#isDone = true;
+    this.#timer?.cancel();
+    for (const share of this.#shares) share.waiters.delete(this);
+    this.#outcome.resolve(this.#fetched);
+  }
+
+  async #run(): Promise<void> {
+    this.#isWanted = false;
+    if (this.#isDone) return;
+    try {
+      const isLast = this.#isOverdue;
+      await runSteps(this.#round(), { loop: this.#broker.platform, what: "ShareFetch" });
+      const hasError = [...this.#fetched.values()].some(({ error }) => error !== NO_ERROR);
+      if (isLast || hasError || this.#records > 0) this.finish();
+    } catch (error) {
+      this.#outcome.reject(error);
+      this.finish();
+    }
+  }
+
+  *#round(): Steps<void> {
+    const isEnough = this.#isOverdue || this.#limits.minBytes <= 1 || (yield* this.#hasMinBytes());
+    for (const share of this.#shares) {
+      if (this.#isDone) return;
+      const state = share.stateToFetch;
+      if (share.error !== null) this.#resultOf(share).error = share.error;
+      if (!isEnough || state === null || state.nextOffset === null) continue;
+      const fetched = this.#resultOf(share);
+      const maxRecords = this.#limits.maxRecords - this.#records;
+      if (maxRecords <= 0 || this.#bytes >= this.#limits.maxBytes) continue;
+      const acquisition = state.acquire({ ...this.#limits, maxRecords });
+      fetched.acquired = acquisition.ranges;
+      while (yield* this.#readMore(share, acquisition, fetched)) yield;
+      yield;
+    }
+  }
+
+  #resultOf(share: LedShare): Fetched {
+    const fetched = new Fetched();
+    this.#fetched.set(share, fetched);
+    return fetched;
+  }
+
+  /** Whether the partitions have `minBytes` from their next offsets on. */
+  *#hasMinBytes(): Steps<boolean> {
+    let missing = this.#limits.minBytes;
+    for (const share of this.#shares) {
+      const { partition, config: { readCommitted } } = share;
+      const [offset, end] = [
+        share.stateToFetch?.nextOffset ?? Infinity,
+        readableEnd(partition, readCommitted),
+      ];
+      if (offset >= end) continue;
+      const { batches } = yield* readBatches(this.#broker, partition, {
+        offset,
+        maxBytes: missing,
+        readCommitted,
+      });
+      for (const { view } of batches) missing -= view.sizeBytes;
+      // The read has stopped at its limit, at the end of a segment, or at an error.
+      if (missing <= 0 || (batches.at(-1)?.lastOffset ?? offset - 1) + 1 < end) return true;
+    }
+    return false;
+  }
+
+  /** Reads once and acquires from what was read; returns whether another read may find more. */
+  *#readMore(share: LedShare, acquisition: Acquisition, fetched: Fetched): Steps<boolean> {
+    const { partition, config: { readCommitted }, bytesPerRecord, state } = share;
+    const offset = this.#isDone ? null : acquisition.nextOffset();
+    if (offset === null || offset >= readableEnd(partition, readCommitted)) return false;
+    const wantedBytes = bytesPerRecord === 0
+      ? FIRST_READ_BYTES
+      : Math.ceil(acquisition.wanted * bytesPerRecord);
+    const maxBytes = Math.min(wantedBytes, MAX_READ_BYTES, this.#limits.maxBytes - this.#bytes);
+    const { errorCode, batches } = yield* readBatches(this.#broker, partition, {
+      offset,
+      maxBytes,
+      readCommitted,
+    });
+    if (this.#isDone || state === null || share.stateToFetch !== state) return false;
+    if (batches.length === 0) {
+      // The next round sees where the log begins now.
+      const isError = errorCode !== ErrorCode.NONE && errorCode !== ErrorCode.OFFSET_OUT_OF_RANGE;
+      if (isError && fetched.byteLength === 0) fetched.error = { errorCode, errorMessage: null };
+      return false;
+    }
+    const [first, last] = [batches[0]!, batches.at(-1)!];
+    share.bytesPerRecord = first.view.bytes.length / Math.max(1, last.lastOffset - first.firstOffset + 1);
+    const before = { records: acquisition.count, bytes: fetched.byteLength };
+    const hasSpace = this.#offer(share, { acquisition, batches, fetched });
+    const [records, bytes] = [acquisition.count - before.records, fetched.byteLength - before.bytes];
+    this.#records += records;
+    this.#broker.shares.counters.acquired += records;
+    this.#broker.replicas.counters.onRead(partition.traffic, {
+      bytes,
+      records,
+      isFailure: false,
+      isReplica: false,
+    });
+    state.onAcquired(acquisition, share.now());
+    share.flush();
+    return hasSpace;
+  }
+
+  /** Returns whether the response has space for more. As in a Fetch, its first batch may exceed the limit. */
+  #offer(
+    share: LedShare,
+    { acquisition, batches, fetched }: {
+      acquisition: Acquisition;
+      batches: readonly ReadBatch[];
+      fetched: Fetched;
+    },
+  ): boolean {
+    const now = share.now();
+    const { maxBytes } = this.#limits;
+    acquisition.checkRoom();
+    for (const [index, batch] of batches.entries()) {
+      if (index > 0 && !acquisition.wants(batch.firstOffset)) break;
+      if (this.#bytes > 0 && this.#bytes + batch.view.sizeBytes > maxBytes) return false;
+      if (!acquisition.offer(batch, now)) continue;
+      fetched.add(batch.view.view);
+      this.#bytes += batch.view.sizeBytes;
+    }
+    return this.#bytes < maxBytes;
+  }
+}

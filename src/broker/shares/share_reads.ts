@@ -1,0 +1,108 @@
+/** Reads the log of a partition for a share group, from the disk or from remote storage. */
+
+import { decodeUtf8 } from "../../core/utf8.ts";
+import { type Steps, waitFor } from "../../core/steps.ts";
+import type { Long } from "../../core/long.ts";
+import type { OfferedBatch, OfferedRecord } from "../../coordinator/share/acquisition.ts";
+import { ErrorCode } from "../../protocol/error_codes.ts";
+import { DELIVER_AT_HEADER } from "../../protocol/records/queue_headers.ts";
+import { batches, type BatchView } from "../../records/batch.ts";
+import { crc32c } from "../../records/crc32c.ts";
+import { RecordCursor, type RecordHeader } from "../../records/record.ts";
+import type { BrokerContext } from "../context.ts";
+import { type PartitionReadOptions, readPartition } from "../fetch/partition_reads.ts";
+import type { Partition } from "../partition.ts";
+
+export interface ReadBatch extends OfferedBatch {
+  readonly view: BatchView;
+}
+
+export interface ShareRead {
+  readonly errorCode: number;
+  /** Empty at the end of the log, and while the records are loaded from remote storage. */
+  readonly batches: readonly ReadBatch[];
+}
+
+interface ReadLimits {
+  readonly offset: number;
+  /** The first batch is returned even if it is larger. */
+  readonly maxBytes: number;
+  readonly readCommitted: boolean;
+}
+
+/** The offset below which a group may read. */
+export function readableEnd(partition: Partition, readCommitted: boolean): number {
+  return readCommitted ? partition.lastStableOffset : partition.highWatermark;
+}
+
+export function* readBatches(
+  broker: BrokerContext,
+  partition: Partition,
+  { offset, maxBytes, readCommitted }: ReadLimits,
+): Steps<ShareRead> {
+  const { topic, topicId, index } = partition;
+  const reader: PartitionReadOptions["reader"] = {
+    ...{ isReplica: false, mayReadFollowers: false, readCommitted },
+    endOf: () => readableEnd(partition, readCommitted),
+    onFetch: () => ErrorCode.NONE,
+    onAhead: () => false,
+    detour: () => null,
+  };
+  const reading = readPartition(
+    broker,
+    {
+      ...{
+        topic,
+        topicId,
+        index,
+        fetchOffset: offset,
+        maxBytes,
+        currentLeaderEpoch: -1,
+        lastFetchedEpoch: -1,
+      },
+      ...{ logStartOffset: -1, toldHighWatermark: -1, toldLogStartOffset: -1, isNamed: true, order: 0 },
+    },
+    { reader, replica: partition, maxBytes, minOneBatch: true, byTopicId: true, isFirst: true },
+  );
+  const { errorCode, records, abortedTransactions } = reading instanceof Promise
+    ? yield* waitFor(reading)
+    : reading;
+  if (records === null) return { errorCode, batches: [] };
+  const bytes = new Uint8Array(records.byteLength);
+  records.writeTo(bytes);
+  const aborted = abortedTransactions?.toSorted((one, other) => other.firstOffset - one.firstOffset) ?? [];
+  const aborting = new Set<Long>();
+  let next = offset;
+  const read = Array.from(batches(bytes), (view): ReadBatch => {
+    const { lastOffset, producerId } = view;
+    while ((aborted.at(-1)?.firstOffset ?? Infinity) <= lastOffset) aborting.add(aborted.pop()!.producerId);
+    if (view.isControl) aborting.delete(producerId);
+    // The header of a compressed message of an old format does not have its first offset.
+    const firstOffset = view.isWrapper ? next : view.baseOffset;
+    next = lastOffset + 1;
+    const isAborted = view.isTransactional && aborting.has(producerId);
+    return { view, firstOffset, lastOffset, isAborted, records: () => recordsIn(view) };
+  });
+  return { errorCode, batches: read };
+}
+
+function recordsIn(batch: BatchView): OfferedRecord[] {
+  const records: OfferedRecord[] = [];
+  if (batch.isControl) return records;
+  for (const cursor = new RecordCursor(batch); cursor.next();) {
+    const key = cursor.hasKey ? crc32c(cursor.payload, cursor.keyAt, cursor.keyEnd) | 0 : null;
+    records.push({ offset: cursor.offset, key, dueMs: dueTimeOf(cursor.headers) });
+  }
+  return records;
+}
+
+/** More digits are no time that anybody means. */
+const MAX_DIGITS = 15;
+
+/** The time in the last header of that name; -1 when there is none, or it is not a whole number. */
+function dueTimeOf(headers: readonly RecordHeader[]): number {
+  const value = headers.findLast(({ key }) => key === DELIVER_AT_HEADER)?.value ?? null;
+  if (value === null || value.length > MAX_DIGITS) return -1;
+  const text = decodeUtf8(value, 0, value.length);
+  return /^\d+$/.test(text) ? Number(text) : -1;
+}

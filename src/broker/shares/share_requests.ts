@@ -1,0 +1,135 @@
+/** The steps that the handlers of share groups have in common. The errors have Kafka's messages. */
+
+import type { Uuid } from "../../core/ids.ts";
+import {
+  type AcknowledgementBatch,
+  isWellFormed,
+  rangesOf,
+} from "../../coordinator/share/acknowledgements.ts";
+import type { TopicImage } from "../../metadata/image.ts";
+import { ErrorCode } from "../../protocol/error_codes.ts";
+import type { ShareAcknowledgeRequest } from "../../protocol/messages/79_share_acknowledge.ts";
+import type { RequestError } from "../../protocol/refusals.ts";
+import { GroupRight, type Right, TopicRight } from "../../security/acl/rights.ts";
+import type { RequestContext } from "../../server/registry.ts";
+import type { BrokerContext } from "../context.ts";
+import { NO_ERROR } from "./led_share.ts";
+import { partitionKey, type ShareSession } from "./sessions.ts";
+
+const MAX_MEMBER_ID_LENGTH = 36;
+/** The current leader in a response without such an error. */
+export const NO_LEADER = { leaderId: 0, leaderEpoch: 0 };
+
+export function failure(errorCode: number, errorMessage: string | null = null): RequestError {
+  return { errorCode, errorMessage };
+}
+
+/** The error of a member's request as a whole, or null. */
+export function checkMember(
+  { shares, access }: BrokerContext,
+  { groupId, memberId }: Pick<ShareAcknowledgeRequest, "groupId" | "memberId">,
+  context: RequestContext,
+): RequestError | null {
+  if (!shares.isEnabled) return failure(ErrorCode.UNSUPPORTED_VERSION);
+  if (groupId === null) return failure(ErrorCode.INVALID_REQUEST, "Invalid group id in the request.");
+  if (!access.allows(context, GroupRight.READ, groupId)) return failure(ErrorCode.GROUP_AUTHORIZATION_FAILED);
+  const isValid = memberId !== null && memberId !== "" && memberId.length <= MAX_MEMBER_ID_LENGTH;
+  return isValid ? null : failure(ErrorCode.INVALID_REQUEST, "Invalid member id in the request.");
+}
+
+export const UNKNOWN_PARTITION: RequestError = failure(
+  ErrorCode.UNKNOWN_TOPIC_OR_PARTITION,
+  "This server does not host this topic-partition.",
+);
+
+/** The error of a request that changes the offsets of a group, or null. */
+export function checkOffsetsChange(
+  { shares, access }: BrokerContext,
+  { groupId, right }: { readonly groupId: string; readonly right: Right },
+  context: RequestContext,
+): RequestError | null {
+  if (!shares.isEnabled) return failure(ErrorCode.UNSUPPORTED_VERSION);
+  if (!access.allows(context, right, groupId)) return failure(ErrorCode.GROUP_AUTHORIZATION_FAILED);
+  return groupId === "" ? failure(ErrorCode.INVALID_GROUP_ID) : null;
+}
+
+/** The topic in such a request, or its error. */
+export function topicToChange(
+  { access, metadata }: BrokerContext,
+  name: string,
+  context: RequestContext,
+): TopicImage | RequestError {
+  if (access.allows(context, TopicRight.READ, name)) return metadata.topic(name) ?? UNKNOWN_PARTITION;
+  return failure(ErrorCode.TOPIC_AUTHORIZATION_FAILED, "Topic authorization failed.");
+}
+
+export interface Place {
+  readonly topicId: Uuid;
+  readonly index: number;
+}
+
+/** NONE if the partition exists and the client may read it. */
+export function checkPlace(
+  { metadata, access }: BrokerContext,
+  { topicId, index }: Place,
+  context: RequestContext,
+): number {
+  const topic = metadata.topicById(topicId);
+  if (topic === undefined) return ErrorCode.UNKNOWN_TOPIC_ID;
+  if (!access.allows(context, TopicRight.READ, topic.name)) return ErrorCode.TOPIC_AUTHORIZATION_FAILED;
+  return topic.partitions[index] === undefined ? ErrorCode.UNKNOWN_TOPIC_OR_PARTITION : ErrorCode.NONE;
+}
+
+export interface AcknowledgeResult extends Place {
+  readonly error: RequestError;
+}
+
+/**
+ * Applies the acknowledgements of a request at once; resolves when they are stored. There is a result for each named
+ * partition, unless the request has no acknowledgement at all.
+ */
+export async function acknowledge(
+  broker: BrokerContext,
+  { topics, isRenewAck }: Pick<ShareAcknowledgeRequest, "topics" | "isRenewAck">,
+  { session, context }: { readonly session: ShareSession; readonly context: RequestContext },
+): Promise<AcknowledgeResult[]> {
+  const named = new Map<string, Place & { readonly batches: readonly AcknowledgementBatch[] }>();
+  for (const { topicId, partitions } of topics) {
+    for (const { partitionIndex: index, acknowledgementBatches: batches } of partitions) {
+      named.set(partitionKey(topicId, index), { topicId, index, batches });
+    }
+  }
+  const all = [...named.values()];
+  const results = await Promise.all(all.map(async ({ topicId, index, batches }) => {
+    const errorCode = isWellFormed(batches, isRenewAck)
+      ? checkPlace(broker, { topicId, index }, context)
+      : ErrorCode.INVALID_REQUEST;
+    if (errorCode !== ErrorCode.NONE) return { topicId, index, error: failure(errorCode) };
+    if (batches.length === 0) return { topicId, index, error: NO_ERROR };
+    const share = session.group.shares.get(broker.replicas.findById(topicId, index)!);
+    const error = await share?.acknowledge(session.memberId, batches) ??
+      failure(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION);
+    if (error === NO_ERROR) count(broker, batches);
+    return { topicId, index, error };
+  }));
+  return all.some(({ batches }) => batches.length > 0)
+    ? results
+    : results.filter(({ error }) => error !== NO_ERROR);
+}
+
+function count({ shares: { counters } }: BrokerContext, batches: readonly AcknowledgementBatch[]): void {
+  for (const batch of batches) {
+    for (const { first, last, type } of rangesOf(batch, 0)) counters.acknowledged[type]! += last - first + 1;
+  }
+}
+
+/** The partitions of a response by topic. */
+export function byTopic<T extends Place, Answer>(
+  results: readonly T[],
+  describe: (result: T) => Answer,
+): { topicId: Uuid; partitions: Answer[] }[] {
+  return Array.from(
+    Map.groupBy(results, ({ topicId }) => topicId),
+    ([topicId, ofTopic]) => ({ topicId, partitions: ofTopic.map(describe) }),
+  );
+}

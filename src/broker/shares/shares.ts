@@ -1,0 +1,116 @@
+/** The parts of a broker that serve share groups (KIP-932). Without such groups they hold nothing and start no timer. */
+
+import type { StateChange, StateChangeResponse, StateWork } from "../../coordinator/group/share/types.ts";
+import { stateChangeError } from "../../coordinator/group/share/state_changes.ts";
+import type { StateResponse } from "../../coordinator/share/state_requests.ts";
+import type { MetadataChange } from "../../metadata/change.ts";
+import { ErrorCode, errorInfo } from "../../protocol/error_codes.ts";
+import { Repeats } from "../../server/repeats.ts";
+import type { BrokerContext } from "../context.ts";
+import type { Peers } from "../peers.ts";
+import { LeaderCalls } from "./leader_calls.ts";
+import { ShareSessions } from "./sessions.ts";
+import { shareVersion } from "./share_config.ts";
+import { StateClient } from "./state_client.ts";
+import { StateCoordinator } from "./state_coordinator.ts";
+
+/** The counters of all share partitions of a broker; each counts records, except the last. */
+class ShareCounters {
+  acquired = 0;
+  /** By the type of the acknowledgement. */
+  readonly acknowledged = [0, 0, 0, 0, 0];
+  expiredLocks = 0;
+  /** Deleted by retention before they were finished. */
+  deleted = 0;
+  deadLetters = 0;
+  deadLetterFailures = 0;
+}
+
+export class Shares {
+  readonly counters = new ShareCounters();
+  readonly coordinator: StateCoordinator;
+  readonly states: StateClient;
+  readonly leaders: LeaderCalls;
+  readonly sessions: ShareSessions;
+  readonly #broker: BrokerContext;
+  readonly #warnings = new Repeats();
+
+  /** A request for records may wait for replicas, and no request for a state should wait behind it. */
+  constructor(broker: BrokerContext, peers: { readonly states: Peers; readonly records: Peers }) {
+    const { config, logger, metadata, replicas, autoTopics, platform: { clock, timers } } = broker;
+    this.#broker = broker;
+    this.coordinator = new StateCoordinator({
+      config,
+      logger,
+      metadata,
+      replicas,
+      autoTopics,
+      clock,
+      timers,
+    });
+    this.states = new StateClient(broker, this.coordinator, peers.states);
+    this.leaders = new LeaderCalls(broker, peers.records);
+    this.sessions = new ShareSessions(broker);
+  }
+
+  get isEnabled(): boolean {
+    return shareVersion(this.#broker.metadata.image) > 0;
+  }
+
+  /** Called when an image has been published. */
+  onMetadata(change: MetadataChange): void {
+    if (change.features && !this.isEnabled) this.sessions.closeAll(ErrorCode.UNSUPPORTED_VERSION);
+  }
+
+  /** Logs a warning, unless the same was logged for the group just before. */
+  warn(
+    message: string,
+    fields: { readonly group: string } & Readonly<Record<string, string | number>>,
+  ): void {
+    const { logger, platform: { clock } } = this.#broker;
+    const suppressed = this.#warnings.next(`${message} ${fields.group}`, clock.monotonicMs());
+    if (suppressed !== null) logger.warn(message, suppressed === 0 ? fields : { ...fields, suppressed });
+  }
+
+  /** Asks the coordinator of a group, which must be on this broker. */
+  async askGroup(groupId: string, change: StateChange): Promise<StateChangeResponse> {
+    return await this.#broker.groups.ask(groupId, { type: "shareState", groupId, change }, stateChangeError);
+  }
+
+  /**
+   * Initializes or deletes states in the share coordinator, and reports that to the group. Returns the response for each
+   * partition.
+   */
+  async changeStates(
+    groupId: string,
+    type: "initialize" | "delete",
+    { stateEpoch, partitions }: StateWork,
+  ): Promise<StateResponse[]> {
+    if (partitions.length === 0) return [];
+    const responses = await Promise.all(
+      partitions.map(({ topicId, partition, startOffset }) =>
+        this.states.ask(
+          { groupId, topicId, partition },
+          type === "delete" ? { type } : { type, stateEpoch, startOffset },
+        )
+      ),
+    );
+    const isDone = (index: number) => responses[index]!.errorCode === ErrorCode.NONE;
+    const failure = responses.find((_, index) => !isDone(index));
+    if (failure !== undefined) {
+      const reason = failure.errorMessage ?? errorInfo(failure.errorCode).name;
+      this.warn(`failed to ${type} the state of a share group`, { group: groupId, reason });
+    }
+    const { errorCode } = await this.askGroup(groupId, {
+      type: type === "delete" ? "deleted" : "initialized",
+      done: partitions.filter((_, index) => isDone(index)),
+      failed: partitions.filter((_, index) => !isDone(index)),
+    });
+    return responses.map((one) => one.errorCode === ErrorCode.NONE ? { ...one, errorCode } : one);
+  }
+
+  stop(): void {
+    this.states.close();
+    this.sessions.closeAll(ErrorCode.NOT_LEADER_OR_FOLLOWER);
+  }
+}

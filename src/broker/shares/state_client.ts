@@ -1,0 +1,128 @@
+/**
+ * Sends requests about the state of share partitions to their share coordinators, and retries while those move or load.
+ * All requests of one turn of the loop for the same broker, API and group go together.
+ */
+
+import { messageOf } from "../../core/errors.ts";
+import type { NodeId } from "../../core/ids.ts";
+import {
+  nameOf,
+  type ShareKey,
+  stateError,
+  type StateOperation,
+  type StateResponse,
+} from "../../coordinator/share/state_requests.ts";
+import { backoffMs } from "../../platform/backoff.ts";
+import { within } from "../../platform/within.ts";
+import { ErrorCode } from "../../protocol/error_codes.ts";
+import { initializeShareGroupState } from "../../protocol/messages/83_initialize_share_group_state.ts";
+import { readShareGroupState } from "../../protocol/messages/84_read_share_group_state.ts";
+import { writeShareGroupState } from "../../protocol/messages/85_write_share_group_state.ts";
+import { deleteShareGroupState } from "../../protocol/messages/86_delete_share_group_state.ts";
+import { readShareGroupStateSummary } from "../../protocol/messages/87_read_share_group_state_summary.ts";
+import type { BrokerContext } from "../context.ts";
+import type { Peers } from "../peers.ts";
+import type { StateCoordinator } from "./state_coordinator.ts";
+
+/** The API of each operation. */
+export const stateApis = {
+  initialize: initializeShareGroupState,
+  read: readShareGroupState,
+  write: writeShareGroupState,
+  delete: deleteShareGroupState,
+  summary: readShareGroupStateSummary,
+} as const;
+
+/** No attempt begins later than this; clients give up their requests after 30 s. */
+const PATIENCE_MS = 15_000;
+const RETRY = { firstMs: 10, maxMs: 500 };
+/** How much longer than the coordinator's own timeout its response may take. */
+const NETWORK_MS = 1_000;
+
+/** Whether the coordinator may answer differently later. */
+export function isUnavailable(errorCode: number): boolean {
+  return errorCode === ErrorCode.NOT_COORDINATOR || errorCode === ErrorCode.COORDINATOR_NOT_AVAILABLE ||
+    errorCode === ErrorCode.COORDINATOR_LOAD_IN_PROGRESS;
+}
+
+interface Call {
+  readonly key: ShareKey;
+  readonly operation: StateOperation;
+  readonly resolve: (response: StateResponse) => void;
+}
+
+export class StateClient {
+  readonly #broker: BrokerContext;
+  readonly #local: StateCoordinator;
+  readonly #peers: Peers;
+  /** The calls that are sent at the end of this turn, by broker, API and group. */
+  readonly #outgoing = new Map<string, Call[]>();
+  #isClosed = false;
+
+  constructor(broker: BrokerContext, local: StateCoordinator, peers: Peers) {
+    this.#broker = broker;
+    this.#local = local;
+    this.#peers = peers;
+  }
+
+  /** Never rejects. There are no more attempts once `isWanted` returns false. */
+  async ask(key: ShareKey, operation: StateOperation, isWanted = () => true): Promise<StateResponse> {
+    const { platform: { clock, timers, random }, metadata } = this.#broker;
+    const endMs = clock.monotonicMs() + PATIENCE_MS;
+    for (let attempt = 1;; attempt++) {
+      const response = await this.#askOnce(key, operation);
+      // The coordinator may not know a new topic yet.
+      const isBehind = response.errorCode === ErrorCode.UNKNOWN_TOPIC_OR_PARTITION &&
+        metadata.topicById(key.topicId)?.partitions[key.partition] !== undefined;
+      if (!(isBehind || isUnavailable(response.errorCode)) || clock.monotonicMs() > endMs) return response;
+      if (!this.#isClosed) await timers.sleep(backoffMs(attempt, RETRY, random));
+      if (this.#isClosed || !isWanted()) return response;
+    }
+  }
+
+  close(): void {
+    this.#isClosed = true;
+  }
+
+  async #askOnce(key: ShareKey, operation: StateOperation): Promise<StateResponse> {
+    const { nodeId, config, platform: { timers } } = this.#broker;
+    const { shards } = this.#local;
+    const name = nameOf(key);
+    const leader = shards.leaderFor(name) ?? await shards.locate(name);
+    if (typeof leader !== "number") return stateError(leader.errorCode);
+    if (leader === nodeId) return await this.#local.ask(key, operation);
+    const { promise, resolve } = Promise.withResolvers<StateResponse>();
+    const route = `${leader} ${operation.type} ${key.groupId}`;
+    let calls = this.#outgoing.get(route);
+    if (calls === undefined) {
+      this.#outgoing.set(route, calls = []);
+      void timers.yield().then(() => this.#send(leader, route));
+    }
+    calls.push({ key, operation, resolve });
+    const timeoutMs = config.get("share.coordinator.write.timeout.ms") + NETWORK_MS;
+    return await within(timers, timeoutMs, promise) ?? stateError(ErrorCode.COORDINATOR_NOT_AVAILABLE);
+  }
+
+  /** Each call has an entry of its own in the request and in the response. */
+  async #send(leader: NodeId, route: string): Promise<void> {
+    const calls = this.#outgoing.get(route)!;
+    this.#outgoing.delete(route);
+    const { key: { groupId }, operation: { type } } = calls[0]!;
+    const topics = calls.map(({ key: { topicId, partition }, operation }) => ({
+      topicId,
+      partitions: [{ partition, leaderEpoch: 0, ...operation }],
+    }));
+    try {
+      // Each operation has the fields of its API.
+      const { results } = await this.#peers.send(leader, stateApis[type], { groupId, topics } as never);
+      const missing = stateError(ErrorCode.UNKNOWN_SERVER_ERROR);
+      for (const [index, { resolve }] of calls.entries()) {
+        resolve({ ...missing, ...results[index]?.partitions[0] });
+      }
+    } catch (error) {
+      for (const { resolve } of calls) {
+        resolve(stateError(ErrorCode.COORDINATOR_NOT_AVAILABLE, messageOf(error)));
+      }
+    }
+  }
+}

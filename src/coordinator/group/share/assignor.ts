@@ -1,0 +1,102 @@
+/**
+ * The assignor `simple` (KIP-932). Each partition goes to ceil(members / partitions) members, and the shares of two
+ * members differ by at most one. Members keep their partitions as far as that allows. When subscriptions differ, each
+ * topic is spread over its subscribers separately.
+ */
+
+import type { Uuid } from "../../../core/ids.ts";
+import { addTo } from "../../../core/lists.ts";
+import type { Assignment } from "../consumer/consumer_group.ts";
+
+export interface Subscriber {
+  readonly memberId: string;
+  readonly topicIds: ReadonlySet<Uuid>;
+  readonly before: Assignment;
+}
+
+interface Slot {
+  readonly topicId: Uuid;
+  readonly partition: number;
+  holders: number;
+}
+
+interface Share {
+  readonly member: Subscriber;
+  readonly slots: Set<Slot>;
+  quota: number;
+}
+
+/** The assignment of each member, by its id. */
+export function assignShares(
+  members: readonly Subscriber[],
+  assignable: Assignment,
+): Map<string, Assignment> {
+  const result = new Map(members.map(({ memberId }) => [memberId, new Map<Uuid, number[]>()]));
+  const topics = [...assignable].filter(([topicId]) => members.some(({ topicIds }) => topicIds.has(topicId)));
+  const isUniform = members.every(({ topicIds }) => topics.every(([topicId]) => topicIds.has(topicId)));
+  const shares = isUniform
+    ? spread(members, topics)
+    : topics.flatMap((topic) => spread(members.filter(({ topicIds }) => topicIds.has(topic[0])), [topic]));
+  for (const { member, slots } of shares) {
+    const sorted = [...slots].sort((one, other) => one.partition - other.partition);
+    for (const { topicId, partition } of sorted) addTo(result.get(member.memberId)!, topicId, partition);
+  }
+  return result;
+}
+
+function spread(
+  members: readonly Subscriber[],
+  topics: readonly (readonly [Uuid, readonly number[]])[],
+): Share[] {
+  const byTopic = new Map(topics.map(([topicId, partitions]) => [
+    topicId,
+    new Map(partitions.map((partition): [number, Slot] => [partition, { topicId, partition, holders: 0 }])),
+  ]));
+  const slots = [...byTopic.values()].flatMap((ofTopic) => [...ofTopic.values()]);
+  if (slots.length === 0) return [];
+  const sharing = Math.ceil(members.length / slots.length);
+  const total = sharing * slots.length;
+  const owned = members.map((member) => ({
+    member,
+    had: [...member.before].flatMap(([topicId, partitions]) =>
+      partitions.flatMap((partition) => byTopic.get(topicId)?.get(partition) ?? [])
+    ),
+  }));
+  // The members that had most get the larger shares.
+  const shares = owned.sort((one, other) => other.had.length - one.had.length).map(
+    ({ member, had }, index) => {
+      const quota = Math.floor(total / members.length) + (index < total % members.length ? 1 : 0);
+      const share = { member, slots: new Set<Slot>(), quota };
+      for (const slot of had) if (share.slots.size < quota && slot.holders < sharing) give(share, slot);
+      return share;
+    },
+  );
+  let open = shares.filter(hasRoom);
+  for (const slot of slots) {
+    while (slot.holders < sharing) {
+      const taker = open.find((share) => !share.slots.has(slot));
+      if (taker === undefined) swap(shares, open[0]!, slot);
+      else give(taker, slot);
+      if (!hasRoom(taker ?? open[0]!)) open = open.filter(hasRoom);
+    }
+  }
+  return shares;
+}
+
+function hasRoom({ slots, quota }: Share): boolean {
+  return slots.size < quota;
+}
+
+function give(share: Share, slot: Slot): void {
+  share.slots.add(slot);
+  slot.holders++;
+}
+
+/** All members with room have `slot` already: a full member takes it, and passes another partition to `open`. */
+function swap(shares: readonly Share[], open: Share, slot: Slot): void {
+  const full = shares.find(({ slots }) => !slots.has(slot))!;
+  const passed = [...full.slots].find((other) => !open.slots.has(other))!;
+  full.slots.delete(passed);
+  open.slots.add(passed);
+  give(full, slot);
+}

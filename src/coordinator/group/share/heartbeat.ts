@@ -1,0 +1,232 @@
+/**
+ * ShareGroupHeartbeat (KIP-932): with it a member joins, sends its subscription, receives its assignment, and leaves. A
+ * step turns committed state into records. The response, and the next step of the group, wait until these are
+ * committed. The errors have Kafka's messages.
+ */
+
+import type { Uuid } from "../../../core/ids.ts";
+import { isSameList } from "../../../core/lists.ts";
+import type { TopicsImage } from "../../../metadata/image.ts";
+import { ErrorCode } from "../../../protocol/error_codes.ts";
+import type { ShareGroupHeartbeatRequest } from "../../../protocol/messages/76_share_group_heartbeat.ts";
+import type { GroupTimer } from "../classic_group.ts";
+import { type Assignment, NO_PARTITIONS } from "../consumer/consumer_group.ts";
+import { hashOf, isAssignmentDue, sameAssignment } from "../consumer/draft.ts";
+import { heartbeatError } from "../consumer/heartbeat.ts";
+import { isRefusal, type Refusal, refuse } from "../consumer/refusals.ts";
+import { RETRY_MS } from "../consumer/removal.ts";
+import { Deadline } from "../deadlines.ts";
+import type { OnSettled } from "../in_flight.ts";
+import type { GroupShardState } from "../shard_state.ts";
+import type { RequestOf } from "../types.ts";
+import { assignShares } from "./assignor.ts";
+import { listOf, memberTombstones, type ShareGroupRecord } from "./records.ts";
+import { blankMember, type ShareGroup, type ShareMember, topicNamesOf } from "./share_group.ts";
+import { findShareGroup, missingPartitions, startInitializing, writeChange } from "./state_changes.ts";
+import type { ShareHeartbeatResponse, StateWork } from "./types.ts";
+
+type Heartbeat = RequestOf<"shareHeartbeat">;
+
+export function stepShareHeartbeat(shard: GroupShardState, event: Heartbeat): void {
+  const { token, request, groupId } = event;
+  const { memberId, memberEpoch } = request;
+  const missing = memberEpoch < 0 ? undefined : `Share group ${groupId} not found.`;
+  const group = findShareGroup(shard, groupId, { creates: memberEpoch === 0, missing });
+  const member = isRefusal(group) ? group : admit(shard, group, request);
+  if (isRefusal(member)) return shard.reply(token, heartbeatError(member.errorCode, member.errorMessage));
+  if (memberEpoch >= 0) return stay(shard, group as ShareGroup, member, event);
+  const left = { errorCode: ErrorCode.NONE, memberId, memberEpoch, heartbeatIntervalMs: 0 };
+  remove(shard, group as ShareGroup, memberId, shard.replyWhenSettled(token, left, heartbeatError));
+}
+
+/** The member as it was before its heartbeat. */
+function admit(
+  shard: GroupShardState,
+  { groupId, members }: ShareGroup,
+  { memberId, memberEpoch }: ShareGroupHeartbeatRequest,
+): ShareMember | Refusal {
+  const member = members.get(memberId);
+  const { maxSize } = shard.config.share;
+  if (member === undefined) {
+    if (memberEpoch >= 0 && members.size >= maxSize) {
+      const message = `The share group has reached its maximum capacity of ${maxSize} members.`;
+      return refuse(ErrorCode.GROUP_MAX_SIZE_REACHED, message);
+    }
+    if (memberEpoch === 0) return blankMember(memberId);
+    return refuse(ErrorCode.UNKNOWN_MEMBER_ID, `Member ${memberId} is not a member of group ${groupId}.`);
+  }
+  const { epoch, previousEpoch } = member;
+  // With the previous epoch, the response to its last heartbeat was lost.
+  if (memberEpoch <= 0 || memberEpoch === epoch || memberEpoch === previousEpoch) return member;
+  const [compared, more] = memberEpoch > epoch
+    ? ["greater", ""]
+    : ["smaller", `, and it does not match the previous member epoch (${previousEpoch})`];
+  return refuse(
+    ErrorCode.FENCED_MEMBER_EPOCH,
+    `The share group member has a ${compared} member epoch (${memberEpoch}) than the one known by the group ` +
+      `coordinator (${epoch})${more}. The member must abandon all its partitions and rejoin.`,
+  );
+}
+
+/** The assignment that members follow after a step, and the partitions that the step begins to initialize. */
+interface Plan {
+  readonly assignmentEpoch: number;
+  readonly targets: ReadonlyMap<string, Assignment>;
+  readonly initialize?: StateWork;
+}
+
+function stay(shard: GroupShardState, group: ShareGroup, before: ShareMember, event: Heartbeat): void {
+  const { token, groupId, request } = event;
+  const { memberId } = before;
+  const key = { groupId, memberId };
+  const records: ShareGroupRecord[] = [];
+  const member = updatedFrom(before, event);
+  if (member !== before) {
+    const { rackId, clientId, clientHost, topicNames } = member;
+    const value = { rackId, clientId, clientHost, subscribedTopicNames: [...topicNames] };
+    records.push({ type: "shareMember", key, value });
+  }
+  const isQuiet = member === before && group.settledTopics === shard.topics;
+  const plan: Plan = isQuiet ? group : planGroup(shard, group, member, records);
+  const topicIds = topicIdsOf(member, shard.topics!);
+  const assigned = new Map(
+    [...plan.targets.get(memberId) ?? []].filter(([topicId]) => topicIds.has(topicId)),
+  );
+  const memberEpoch = plan.assignmentEpoch;
+  const isChanged = !sameAssignment(assigned, before.assigned);
+  if (isChanged || memberEpoch !== before.epoch) {
+    const previousMemberEpoch = memberEpoch === before.epoch ? before.previousEpoch : before.epoch;
+    const value = { memberEpoch, previousMemberEpoch, state: 0, assignedPartitions: listOf(assigned) };
+    records.push({ type: "shareCurrent", key, value });
+  }
+  // Kafka does not repeat an assignment whose response was lost; the member would keep its old partitions.
+  const isTold = isChanged || request.memberEpoch !== before.epoch || request.subscribedTopicNames !== null;
+  const response: ShareHeartbeatResponse = {
+    ...{ errorCode: ErrorCode.NONE, memberId, memberEpoch },
+    heartbeatIntervalMs: shard.config.share.heartbeatIntervalMs(groupId),
+    assignment: isTold ? { topicPartitions: listOf(assigned) } : null,
+    ...plan.initialize && { initialize: plan.initialize },
+  };
+  const session = group.sessions.get(memberId);
+  if (session !== undefined) shard.armIn(session, shard.config.share.sessionTimeoutMs(groupId));
+  const onSettled = shard.replyWhenSettled(token, response, heartbeatError);
+  writeChange(shard, groupId, { records, busy: plan.initialize?.partitions ?? [], onSettled });
+}
+
+/** The member, updated from its heartbeat; the same object when nothing is new. */
+function updatedFrom(
+  member: ShareMember,
+  { request, context: { clientId, clientHost } }: Heartbeat,
+): ShareMember {
+  const names = request.subscribedTopicNames === null
+    ? null
+    : [...new Set(request.subscribedTopicNames)].sort();
+  const topicNames = names === null || isSameList(names, member.topicNames) ? member.topicNames : names;
+  const fields = { rackId: request.rackId ?? member.rackId, clientId, clientHost, topicNames };
+  const keys = Object.keys(fields) as (keyof typeof fields)[];
+  return keys.every((key) => fields[key] === member[key]) ? member : { ...member, ...fields };
+}
+
+/** Raises the epoch, assigns and initializes partitions, as far as these are due; adds the records for it. */
+function planGroup(
+  shard: GroupShardState,
+  group: ShareGroup,
+  member: ShareMember,
+  records: ShareGroupRecord[],
+): Plan {
+  const { groupId } = group;
+  const topics = shard.topics!;
+  const { wallMs } = shard.now;
+  const members = new Map(group.members).set(member.memberId, member);
+  const names = topicNamesOf(members);
+  const metadataHash = hashOf(names, topics);
+  const initialized = group.partitions?.initialized ?? NO_PARTITIONS;
+  const isChanged = member.topicNames !== group.members.get(member.memberId)?.topicNames ||
+    metadataHash !== group.metadataHash ||
+    (group.assignmentEpoch >= group.epoch && hasUnassigned(group, names, topics));
+  const epoch = group.epoch + (isChanged ? 1 : 0);
+  if (isChanged) records.push({ type: "shareGroup", key: { groupId }, value: { epoch, metadataHash } });
+  let plan: Plan = { assignmentEpoch: group.assignmentEpoch, targets: group.targets };
+  if (group.assignmentEpoch < epoch && isAssignmentDue(group, wallMs, shard.config.share)) {
+    const subscribers = Array.from(members.values(), (one) => ({
+      memberId: one.memberId,
+      topicIds: topicIdsOf(one, topics),
+      before: group.targets.get(one.memberId) ?? NO_PARTITIONS,
+    }));
+    plan = { assignmentEpoch: epoch, targets: assignShares(subscribers, initialized) };
+    for (const [memberId, target] of plan.targets) {
+      const before = group.targets.get(memberId);
+      if (before !== undefined && sameAssignment(before, target)) continue;
+      records.push({
+        type: "shareTarget",
+        key: { groupId, memberId },
+        value: { topicPartitions: listOf(target) },
+      });
+    }
+    const value = { assignmentEpoch: epoch, assignmentTimestamp: wallMs };
+    records.push({ type: "shareTargets", key: { groupId }, value });
+  }
+  const missing = missingPartitions(group, names, topics);
+  if (missing.length === 0 && plan.assignmentEpoch >= epoch) {
+    group.settledTopics = records.length === 0 ? topics : null;
+  }
+  const { monotonicMs } = shard.now;
+  const partitions = missing.filter(({ topicId }) => (group.busyUntilMs.get(topicId) ?? 0) <= monotonicMs);
+  if (partitions.length === 0) return plan;
+  records.push(startInitializing(group, partitions, topics));
+  return { ...plan, initialize: { stateEpoch: epoch, partitions } };
+}
+
+/** Whether a subscribed partition was initialized since the last assignment. */
+function hasUnassigned(
+  { partitions, targets }: ShareGroup,
+  names: ReadonlySet<string>,
+  topics: TopicsImage,
+): boolean {
+  return [...partitions?.initialized ?? []].some(([topicId, initialized]) => {
+    if (!names.has(topics.byId.get(topicId)?.name ?? "")) return false;
+    const assigned = new Set([...targets.values()].flatMap((target) => target.get(topicId) ?? []));
+    return initialized.some((partition) => !assigned.has(partition));
+  });
+}
+
+function topicIdsOf({ topicNames }: ShareMember, topics: TopicsImage): Set<Uuid> {
+  return new Set(topicNames.flatMap((name) => topics.byName.get(name)?.id ?? []));
+}
+
+/** Removes a member; its partitions are assigned again with the next heartbeat of another member. */
+function remove(shard: GroupShardState, group: ShareGroup, memberId: string, onSettled: OnSettled): void {
+  const { groupId } = group;
+  const members = new Map(group.members);
+  members.delete(memberId);
+  const epoch = group.epoch + 1;
+  const records = memberTombstones(groupId, memberId);
+  const metadataHash = hashOf(topicNamesOf(members), shard.topics!);
+  records.push({ type: "shareGroup", key: { groupId }, value: { epoch, metadataHash } });
+  if (members.size === 0) {
+    records.push({
+      type: "shareTargets",
+      key: { groupId },
+      value: { assignmentEpoch: epoch, assignmentTimestamp: 0 },
+    });
+  }
+  shard.write(groupId, records, onSettled);
+}
+
+/** Starts the session of a member that the log has, or ends that of one that has gone. */
+export function watchShareMember(shard: GroupShardState, group: ShareGroup, memberId: string): void {
+  let session = group.sessions.get(memberId);
+  if (!group.members.has(memberId)) {
+    if (session !== undefined) shard.deadlines.disarm(session);
+    return void group.sessions.delete(memberId);
+  }
+  session ??= new Deadline<GroupTimer>({ kind: "shareSession", group, memberId });
+  group.sessions.set(memberId, session);
+  shard.armIn(session, shard.config.share.sessionTimeoutMs(group.groupId));
+}
+
+export function onShareSessionDeadline(shard: GroupShardState, group: ShareGroup, memberId: string): void {
+  // It is disarmed with the member, unless the log refuses that.
+  shard.armIn(group.sessions.get(memberId)!, RETRY_MS);
+  if (!shard.isWriting(group.groupId) && shard.topics !== null) remove(shard, group, memberId, () => {});
+}

@@ -1,0 +1,166 @@
+/**
+ * A share group (KIP-932): its members, their assignments, and the partitions for which the share coordinator has a
+ * state. Several members may have the same partition, so none waits for another to give one up. All of this state is
+ * made by records of `__consumer_offsets`, once they are committed.
+ */
+
+import type { Uuid } from "../../../core/ids.ts";
+import type { Long } from "../../../core/long.ts";
+import type { TopicsImage } from "../../../metadata/image.ts";
+import { ErrorCode } from "../../../protocol/error_codes.ts";
+import type { GroupTimer } from "../classic_group.ts";
+import { type Assignment, NO_PARTITIONS } from "../consumer/consumer_group.ts";
+import type { Deadline } from "../deadlines.ts";
+import type { Group } from "../group.ts";
+import { assignmentOf, memberTombstones, type ShareGroupRecord } from "./records.ts";
+
+export interface ShareMember {
+  readonly memberId: string;
+  readonly rackId: string | null;
+  readonly clientId: string;
+  readonly clientHost: string;
+  readonly topicNames: readonly string[];
+  readonly epoch: number;
+  readonly previousEpoch: number;
+  readonly assigned: Assignment;
+}
+
+/** A member without a subscription or an assignment. */
+export function blankMember(memberId: string): ShareMember {
+  return {
+    ...{ memberId, rackId: null, clientId: "", clientHost: "", topicNames: [] },
+    ...{ epoch: 0, previousEpoch: -1, assigned: NO_PARTITIONS },
+  };
+}
+
+/** The partitions of a group in the share coordinator. Only initialized ones are assigned. */
+export interface StatePartitions {
+  readonly initializing: Assignment;
+  readonly initialized: Assignment;
+  readonly deleting: ReadonlySet<Uuid>;
+}
+
+export class ShareGroup implements Group {
+  readonly type = "share";
+  readonly protocolType = "share";
+  readonly groupId: string;
+  /** Counts changes of the members, their subscriptions and topics. */
+  epoch = 1;
+  /** A hash of the subscribed topics at that epoch. */
+  metadataHash: Long = 0;
+  /** The epoch that the targets are for. */
+  assignmentEpoch = 1;
+  /** When they were computed, on the wall clock; 0 when that does not matter. */
+  assignmentTimestampMs = 0;
+  readonly members = new Map<string, ShareMember>();
+  readonly targets = new Map<string, Assignment>();
+  /** Null until the group has had a topic. */
+  partitions: StatePartitions | null = null;
+  /** The topics for which a heartbeat last found nothing to do for the group; null after any change. */
+  settledTopics: TopicsImage | null = null;
+  /** The topics whose state the driver is changing, and until when that may take, on the monotonic clock. */
+  readonly busyUntilMs = new Map<Uuid, number>();
+  /** The session timeouts of members. */
+  readonly sessions = new Map<string, Deadline<GroupTimer>>();
+
+  constructor(groupId: string) {
+    this.groupId = groupId;
+  }
+
+  get state(): "Empty" | "Stable" {
+    return this.members.size === 0 ? "Empty" : "Stable";
+  }
+
+  /** The topics that have a state in the share coordinator, or may have one. That of deleted topics is gone. */
+  stateTopics(topics: TopicsImage | null): Uuid[] {
+    if (this.partitions === null) return [];
+    const { initializing, initialized, deleting } = this.partitions;
+    const all = new Set([...initializing.keys(), ...initialized.keys(), ...deleting]);
+    return [...all].filter((topicId) => topics?.byId.has(topicId) !== false);
+  }
+
+  /** A share group has no committed offsets. */
+  checkCommit(): number {
+    return ErrorCode.GROUP_ID_NOT_FOUND;
+  }
+
+  checkOffsetFetch(): number {
+    return ErrorCode.NONE;
+  }
+
+  checkOffsetDelete(): number {
+    return ErrorCode.GROUP_ID_NOT_FOUND;
+  }
+
+  subscription(): (topic: string) => boolean {
+    const names = topicNamesOf(this.members);
+    return (topic) => names.has(topic);
+  }
+
+  /** An empty share group stays until it is deleted. */
+  retentionStart(): null {
+    return null;
+  }
+
+  tombstones(): ShareGroupRecord[] {
+    const { groupId } = this;
+    return [
+      ...[...this.members.keys()].flatMap((memberId) => memberTombstones(groupId, memberId)),
+      { type: "shareTargets", key: { groupId }, value: null },
+      { type: "sharePartitions", key: { groupId }, value: null },
+      { type: "shareGroup", key: { groupId }, value: null },
+    ];
+  }
+
+  /** Applies a committed record. In a compacted log the records of a member come in any order. */
+  apply({ type, key, value }: ShareGroupRecord): void {
+    this.settledTopics = null;
+    switch (type) {
+      case "shareGroup":
+        this.epoch = value?.epoch ?? 1;
+        this.metadataHash = value?.metadataHash ?? 0;
+        return;
+      case "shareTargets":
+        this.assignmentEpoch = value?.assignmentEpoch ?? 1;
+        this.assignmentTimestampMs = value?.assignmentTimestamp ?? 0;
+        return;
+      case "shareTarget":
+        if (value === null) return void this.targets.delete(key.memberId);
+        return void this.targets.set(key.memberId, assignmentOf(value.topicPartitions));
+      case "shareMember": {
+        if (value === null) return void this.members.delete(key.memberId);
+        const { subscribedTopicNames, rackId, clientId, clientHost } = value;
+        return this.#update(key.memberId, {
+          rackId,
+          clientId,
+          clientHost,
+          topicNames: subscribedTopicNames.toSorted(),
+        });
+      }
+      case "shareCurrent":
+        if (value === null && !this.members.has(key.memberId)) return;
+        return this.#update(key.memberId, {
+          epoch: value?.memberEpoch ?? 0,
+          previousEpoch: value?.previousMemberEpoch ?? -1,
+          assigned: assignmentOf(value?.assignedPartitions),
+        });
+      case "sharePartitions":
+        this.partitions = value && {
+          initializing: assignmentOf(value.initializingTopics),
+          initialized: assignmentOf(value.initializedTopics),
+          deleting: new Set(value.deletingTopics.map(({ topicId }) => topicId)),
+        };
+    }
+  }
+
+  #update(memberId: string, fields: Partial<ShareMember>): void {
+    this.members.set(memberId, { ...this.members.get(memberId) ?? blankMember(memberId), ...fields });
+  }
+}
+
+/** The topics that members subscribe to. */
+export function topicNamesOf(members: ReadonlyMap<string, ShareMember>): Set<string> {
+  const names = new Set<string>();
+  for (const { topicNames } of members.values()) for (const name of topicNames) names.add(name);
+  return names;
+}

@@ -1,0 +1,216 @@
+/** Keeps a share group's list of the partitions that have a state in the share coordinator (see {@link StateChange}). */
+
+import type { Uuid } from "../../../core/ids.ts";
+import { addTo } from "../../../core/lists.ts";
+import type { TopicsImage } from "../../../metadata/image.ts";
+import { ErrorCode } from "../../../protocol/error_codes.ts";
+import { type Assignment, NO_PARTITIONS } from "../consumer/consumer_group.ts";
+import { isRefusal, type Refusal, refuse } from "../consumer/refusals.ts";
+import type { OnSettled } from "../in_flight.ts";
+import type { GroupShardState } from "../shard_state.ts";
+import type { RequestOf } from "../types.ts";
+import { listOf, type ShareGroupRecord } from "./records.ts";
+import { ShareGroup, type StatePartitions } from "./share_group.ts";
+import type { StartingPartition, StateChange, StateChangeResponse, StatePartition } from "./types.ts";
+
+const NO_STATE: StatePartitions = {
+  initializing: NO_PARTITIONS,
+  initialized: NO_PARTITIONS,
+  deleting: new Set(),
+};
+
+/** The share group with this id. One that is created here exists when its first record is committed. */
+export function findShareGroup(
+  shard: GroupShardState,
+  groupId: string,
+  { creates = false, missing = `Group ${groupId} not found.` }: {
+    readonly creates?: boolean;
+    readonly missing?: string | undefined;
+  } = {},
+): ShareGroup | Refusal {
+  if (shard.topics === null) {
+    return refuse(ErrorCode.COORDINATOR_LOAD_IN_PROGRESS, "The topics are not known yet.");
+  }
+  if (!shard.groups.has(groupId)) {
+    return creates ? new ShareGroup(groupId) : refuse(ErrorCode.GROUP_ID_NOT_FOUND, missing);
+  }
+  return shard.groupOf(groupId, "share") ??
+    refuse(ErrorCode.GROUP_ID_NOT_FOUND, `Group ${groupId} is not a share group.`);
+}
+
+export function stateChangeError(errorCode: number, errorMessage: string | null = null): StateChangeResponse {
+  return { errorCode, errorMessage, stateEpoch: 0, partitions: [] };
+}
+
+interface Planned {
+  readonly records: readonly ShareGroupRecord[];
+  /** The partitions that the driver is going to change. */
+  readonly busy: readonly StartingPartition[];
+}
+
+export function stepShareState(
+  shard: GroupShardState,
+  { token, groupId, change }: RequestOf<"shareState">,
+): void {
+  const answer = (stateEpoch: number, partitions: readonly StartingPartition[]) => ({
+    ...stateChangeError(ErrorCode.NONE),
+    ...{ stateEpoch, partitions },
+  });
+  if (change.type === "list") {
+    const { initialized } = shard.groupOf(groupId, "share")?.partitions ?? NO_STATE;
+    return shard.reply(token, answer(0, partitionsOf(initialized)));
+  }
+  const group = findShareGroup(shard, groupId, { creates: change.type === "alter" });
+  const planned = isRefusal(group) ? group : plan(shard, group, change);
+  if (isRefusal(planned)) {
+    return shard.reply(token, stateChangeError(planned.errorCode, planned.errorMessage));
+  }
+  const response = answer((group as ShareGroup).epoch + 1, planned.busy);
+  writeChange(shard, groupId, {
+    ...planned,
+    onSettled: shard.replyWhenSettled(token, response, stateChangeError),
+  });
+}
+
+/** Writes the records of a step, if there are any. Other changes of the busy topics wait for the driver's result. */
+export function writeChange(
+  shard: GroupShardState,
+  groupId: string,
+  { records, busy, onSettled }: Planned & { readonly onSettled: OnSettled },
+): void {
+  if (records.length === 0) return onSettled(ErrorCode.NONE);
+  shard.write(groupId, records, (errorCode) => {
+    const group = errorCode === ErrorCode.NONE ? shard.groupOf(groupId, "share") : undefined;
+    const untilMs = shard.now.monotonicMs + shard.config.share.stateTimeoutMs;
+    for (const { topicId } of busy) group?.busyUntilMs.set(topicId, untilMs);
+    onSettled(errorCode);
+  });
+}
+
+function plan(
+  shard: GroupShardState,
+  group: ShareGroup,
+  change: Exclude<StateChange, { type: "list" }>,
+): Planned | Refusal {
+  const topics = shard.topics!;
+  if ("done" in change) {
+    for (const { topicId } of [...change.done, ...change.failed]) group.busyUntilMs.delete(topicId);
+    const next = finished(group.partitions ?? NO_STATE, change);
+    return { records: change.done.length === 0 ? [] : [partitionsRecord(group, next, topics)], busy: [] };
+  }
+  if (group.members.size > 0) return refuse(ErrorCode.NON_EMPTY_GROUP, "The group is not empty.");
+  const known = group.stateTopics(topics);
+  const busy = change.type === "alter" ? change.partitions : known
+    .filter((topicId) => change.topicIds?.includes(topicId) !== false)
+    .flatMap((topicId) => partitionsOf([[topicId, topics.byId.get(topicId)!.partitions.keys()]]));
+  if (busy.some(({ topicId }) => (group.busyUntilMs.get(topicId) ?? 0) > shard.now.monotonicMs)) {
+    return refuse(ErrorCode.COORDINATOR_LOAD_IN_PROGRESS, "Another change of these offsets is in progress.");
+  }
+  if (busy.length === 0) return { records: [], busy };
+  if (change.type === "delete") return { records: [startDeleting(group, busy, topics)], busy };
+  // The new state epoch fences leaders that still have the old offsets in memory (KAFKA-20910).
+  const key = { groupId: group.groupId };
+  const epoch = group.epoch + 1;
+  const records: ShareGroupRecord[] = [
+    { type: "shareGroup", key, value: { epoch, metadataHash: group.metadataHash } },
+    { type: "shareTargets", key, value: { assignmentEpoch: epoch, assignmentTimestamp: 0 } },
+    startInitializing(group, busy, topics),
+  ];
+  return { records, busy };
+}
+
+/** The partitions of these topics that are not initialized. Those added to a known topic start at its first record. */
+export function missingPartitions(
+  { partitions }: ShareGroup,
+  names: Iterable<string>,
+  topics: TopicsImage,
+): StartingPartition[] {
+  return [...names].flatMap((name) => {
+    const topic = topics.byName.get(name);
+    if (topic === undefined) return [];
+    const known = new Set(partitions?.initialized.get(topic.id));
+    return [...topic.partitions.keys()].filter((partition) => !known.has(partition))
+      .map((partition) => ({ topicId: topic.id, partition, startOffset: known.size > 0 ? 0 : -1 }));
+  });
+}
+
+export function startInitializing(
+  group: ShareGroup,
+  partitions: readonly StatePartition[],
+  topics: TopicsImage,
+): ShareGroupRecord {
+  const { initializing, initialized, deleting } = group.partitions ?? NO_STATE;
+  const added = joined(initializing, partitions);
+  const stillDeleting = new Set([...deleting].filter((topicId) => !added.has(topicId)));
+  return partitionsRecord(group, { initializing: added, initialized, deleting: stillDeleting }, topics);
+}
+
+function startDeleting(group: ShareGroup, partitions: readonly StatePartition[], topics: TopicsImage) {
+  const { initializing, initialized, deleting } = group.partitions ?? NO_STATE;
+  return partitionsRecord(group, {
+    initializing: without(initializing, partitions),
+    initialized: without(initialized, partitions),
+    deleting: new Set([...deleting, ...partitions.map(({ topicId }) => topicId)]),
+  }, topics);
+}
+
+/**
+ * The lists after the share coordinator has answered. A topic with a failed partition stays listed as a whole, so that
+ * the next attempt does not take that partition for an added one.
+ */
+function finished(before: StatePartitions, change: Extract<StateChange, { done: unknown }>): StatePartitions {
+  const { initializing, initialized, deleting } = before;
+  const failed = byTopic(change.failed);
+  const done = change.done.filter(({ topicId }) => !failed.has(topicId));
+  if (change.type === "deleted") {
+    const deleted = byTopic(done);
+    return { ...before, deleting: new Set([...deleting].filter((topicId) => !deleted.has(topicId))) };
+  }
+  const expected = done.filter(({ topicId }) => initializing.has(topicId));
+  return {
+    deleting,
+    initializing: without(initializing, expected),
+    initialized: joined(initialized, expected),
+  };
+}
+
+/** Deleted topics are left out: the share coordinator removes their state by itself. */
+function partitionsRecord(
+  { groupId }: ShareGroup,
+  lists: StatePartitions,
+  topics: TopicsImage,
+): ShareGroupRecord {
+  const named = <T extends { readonly topicId: Uuid }>(list: readonly T[]) =>
+    list.flatMap((one) => {
+      const topicName = topics.byId.get(one.topicId)?.name;
+      return topicName === undefined ? [] : [{ ...one, topicName }];
+    });
+  const value = {
+    initializingTopics: named(listOf(lists.initializing)),
+    initializedTopics: named(listOf(lists.initialized)),
+    deletingTopics: named(Array.from(lists.deleting, (topicId) => ({ topicId }))),
+  };
+  return { type: "sharePartitions", key: { groupId }, value };
+}
+
+function partitionsOf(topics: Iterable<readonly [Uuid, Iterable<number>]>): StartingPartition[] {
+  return [...topics].flatMap(([topicId, partitions]) =>
+    Array.from(partitions, (partition) => ({ topicId, partition, startOffset: -1 }))
+  );
+}
+
+function byTopic(partitions: readonly StatePartition[]): Assignment {
+  const topics = new Map<Uuid, number[]>();
+  for (const { topicId, partition } of partitions) addTo(topics, topicId, partition);
+  return topics;
+}
+
+function joined(assignment: Assignment, added: readonly StatePartition[]): Assignment {
+  return byTopic([...partitionsOf(without(assignment, added)), ...added]);
+}
+
+function without(assignment: Assignment, removed: readonly StatePartition[]): Assignment {
+  const nameOf = ({ topicId, partition }: StatePartition) => `${topicId}:${partition}`;
+  const names = new Set(removed.map(nameOf));
+  return byTopic(partitionsOf(assignment).filter((one) => !names.has(nameOf(one))));
+}

@@ -1,0 +1,81 @@
+/** Validates the acknowledgements of a request for one partition (KIP-932, KIP-1222). The errors have Kafka's messages. */
+
+import { ErrorCode } from "../../protocol/error_codes.ts";
+import { type Refusal, refuse } from "../group/consumer/refusals.ts";
+import { RecordState } from "./types.ts";
+import { NO_CHANGE, type Window } from "./window.ts";
+
+/** With Kafka's numbers. A gap is an acquired offset without a record, such as a transaction marker. */
+export const AcknowledgeType = { GAP: 0, ACCEPT: 1, RELEASE: 2, REJECT: 3, RENEW: 4 } as const;
+
+export interface AcknowledgementBatch {
+  readonly firstOffset: number;
+  readonly lastOffset: number;
+  /** One for all offsets, or one for each. */
+  readonly acknowledgeTypes: readonly number[];
+  /** The worker's reason for a release or a rejection; only Sluice's clients send it. */
+  readonly reason?: string | null;
+}
+
+/** Whether the batches are ascending, and have the right number of known types. */
+export function isWellFormed(batches: readonly AcknowledgementBatch[], isRenewAck: boolean): boolean {
+  const maxType = isRenewAck ? AcknowledgeType.RENEW : AcknowledgeType.REJECT;
+  return batches.every(({ firstOffset, lastOffset, acknowledgeTypes: types }, index) =>
+    firstOffset <= lastOffset && firstOffset >= (batches[index - 1]?.lastOffset ?? -1) &&
+    (types.length === 1 || types.length === lastOffset - firstOffset + 1) &&
+    types.every((type) => type >= 0 && type <= maxType)
+  );
+}
+
+export interface Acknowledged {
+  readonly first: number;
+  readonly last: number;
+  readonly type: number;
+  readonly reason: string | null;
+}
+
+/** The ranges of a batch that have one type each, from `startOffset` on. */
+export function* rangesOf(batch: AcknowledgementBatch, startOffset: number): Generator<Acknowledged> {
+  const { firstOffset, lastOffset, acknowledgeTypes: types, reason = null } = batch;
+  for (let from = 0, to = 1; from < types.length; from = to++) {
+    while (types[to] === types[from]) to++;
+    const last = to === types.length ? lastOffset : firstOffset + to - 1;
+    const first = Math.max(startOffset, firstOffset + from);
+    if (first <= last) yield { first, last, type: types[from]!, reason };
+  }
+}
+
+/** Refuses a batch with offsets that were never acquired. */
+export function checkKnown({ startOffset, endOffset }: Window, batch: AcknowledgementBatch): Refusal | null {
+  if (batch.lastOffset < endOffset) return null;
+  if (startOffset === endOffset) {
+    return invalidState("Batch record not found. The request batch offsets are not found in the cache.");
+  }
+  const end = batch.firstOffset >= endOffset ? "first" : "last";
+  return refuse(
+    ErrorCode.INVALID_REQUEST,
+    `Batch record not found. The ${end} offset in request is past acquired records.`,
+  );
+}
+
+export const CHANGE_IN_FLIGHT: Refusal = invalidState(
+  "The record state is invalid. The acknowledgement of delivery could not be completed.",
+);
+
+/** Refuses a range unless the member holds all its locks. */
+export function checkHeld(window: Window, member: string, { first, last }: Acknowledged): Refusal | null {
+  for (let index = window.indexAt(first), offset = first; offset <= last; index++) {
+    const run = window.runs[index];
+    if (run === undefined || run.first > offset || run.state !== RecordState.ACQUIRED) {
+      return invalidState("The batch cannot be acknowledged. The batch is not in the acquired state.");
+    }
+    if (run.member !== member) return invalidState("Member is not the owner of batch record");
+    if (run.next !== NO_CHANGE) return CHANGE_IN_FLIGHT;
+    offset = run.last + 1;
+  }
+  return null;
+}
+
+export function invalidState(message: string): Refusal {
+  return refuse(ErrorCode.INVALID_RECORD_STATE, message);
+}

@@ -1,0 +1,284 @@
+/**
+ * Acquires the records of one partition for one ShareFetch (KIP-932, KIP-1206). The driver reads the log at
+ * {@link Acquisition.nextOffset} and offers the batches in their order, until there is no next offset.
+ */
+
+import type { Moment } from "../shard.ts";
+import { isDueBefore } from "./delayed_records.ts";
+import { hasWaiting, RecordState, type ShareSettings } from "./types.ts";
+import { isReady, newRun, type Run, sizeOf, type Unit, type Window } from "./window.ts";
+
+/** The limits of the request. */
+export interface Demand {
+  readonly member: string;
+  readonly maxRecords: number;
+  /** New ranges end at the first border of batches after this many records. */
+  readonly batchSize: number;
+  /** Mode `record_limit`. Otherwise `maxRecords` is rounded up to the end of a batch. */
+  readonly isStrict: boolean;
+}
+
+export interface OfferedBatch {
+  readonly firstOffset: number;
+  readonly lastOffset: number;
+  /** Whether it belongs to an aborted transaction that the group must not see. */
+  readonly isAborted: boolean;
+  /** Opens the batch. Only called for groups with due times or order by key. */
+  records(): readonly OfferedRecord[];
+}
+
+export interface OfferedRecord {
+  readonly offset: number;
+  /** A hash of the key; null without a key. */
+  readonly key: number | null;
+  /** On the wall clock; -1 without a due time. */
+  readonly dueMs: number;
+}
+
+export interface AcquiredRange {
+  readonly firstOffset: number;
+  lastOffset: number;
+  readonly deliveryCount: number;
+}
+
+/** The unfinished ranges of a checkpoint must fit into one record; these limits keep them below 800 KB. */
+export const MAX_RUNS = 10_000;
+const MAX_BLOCKED = 40_000;
+/** About 250 MB. */
+const MAX_DELAYED = 20_000_000;
+
+/**
+ * How many more records may be locked. Kafka limits the span from the start offset on, with its finished records. Where
+ * records may wait, only those count that are locked or ready.
+ */
+export function roomOf(window: Window, settings: ShareSettings): number {
+  if (!hasWaiting(settings)) return settings.maxLocks - (window.endOffset - window.startOffset);
+  let [held, runs] = [0, 0];
+  for (const run of window.runs) {
+    if (run.unit === null) continue;
+    runs++;
+    if (run.state !== RecordState.AVAILABLE || run.dueMs === 0) held += sizeOf(run);
+  }
+  return runs < MAX_RUNS && hasMemory(window) ? settings.maxLocks - held : 0;
+}
+
+function hasMemory({ keys, delayed }: Window): boolean {
+  return keys.offsets.size < MAX_BLOCKED && delayed.offsets.size < MAX_DELAYED;
+}
+
+/** The first offset from `from` on that a fetch should read; null when the limit of locks allows none. */
+export function nextOffset(
+  window: Window,
+  settings: ShareSettings,
+  { from, hasRoom } = { from: 0, hasRoom: roomOf(window, settings) > 0 },
+): number | null {
+  const readsGaps = hasRoom || !hasWaiting(settings);
+  for (let index = window.indexAt(from); index < window.runs.length; index++) {
+    const run = window.runs[index]!;
+    if (run.unit === null ? readsGaps : isReady(run)) return Math.max(from, run.first);
+  }
+  return hasRoom ? window.endOffset : null;
+}
+
+export class Acquisition {
+  readonly ranges: AcquiredRange[] = [];
+  /** The number of acquired offsets. */
+  count = 0;
+  /** Whether offsets were finished without a delivery, because the log has no records for the group there. */
+  hasSkipped = false;
+  readonly #window: Window;
+  readonly #settings: ShareSettings;
+  readonly #demand: Demand;
+  readonly #budget: number;
+  /** It stays false: records that are not read yet must not be passed, or the order of keys would be lost. */
+  #hasRoom = true;
+  /** The offset after the last offered batch. */
+  #position = 0;
+  /** The unit of the last acquired range, and how many of its records were acquired. */
+  #unit: Unit | null = null;
+  #ofUnit = 0;
+  /** The number of records of that unit to acquire, once they have failed often. */
+  #throttle = Infinity;
+  /** The last new unit, which the next batch may extend. */
+  #open: { readonly unit: Unit; readonly count: number; last: number } | null = null;
+  #isOver = false;
+
+  constructor(window: Window, settings: ShareSettings, demand: Demand) {
+    this.#window = window;
+    this.#settings = settings;
+    this.#demand = demand;
+    const room = roomOf(window, settings);
+    this.#budget = room > 0 ? Math.min(room, demand.maxRecords) : demand.maxRecords;
+  }
+
+  /** Where to read next; null when nothing more can be acquired. */
+  nextOffset(): number | null {
+    if (this.#isOver) return null;
+    this.checkRoom();
+    const offset = nextOffset(this.#window, this.#settings, { from: this.#position, hasRoom: this.#hasRoom });
+    if (offset === null || (this.count >= this.#budget && !this.#continuesUnit(offset))) return null;
+    return this.#position = offset;
+  }
+
+  /** About how many records the next read should return. */
+  get wanted(): number {
+    const run = this.#window.runs[this.#window.indexAt(this.#position)];
+    if (run !== undefined && run.unit !== null) return run.last - this.#position + 1;
+    const opens = this.#settings.delays || this.#settings.ordersKeys;
+    return Math.max(this.#budget - this.count, opens ? this.#settings.maxLocks : 1);
+  }
+
+  /** To be called when a read has ended, because other fetches may have acquired records meanwhile. */
+  checkRoom(): void {
+    this.#hasRoom &&= roomOf(this.#window, this.#settings) > 0;
+  }
+
+  /** Whether the next batch of a read, which begins at `offset`, may still be wanted. */
+  wants(offset: number): boolean {
+    if (this.#isOver || (!this.#hasRoom && offset >= this.#window.endOffset)) return false;
+    return this.count < this.#budget || this.#continuesUnit(offset);
+  }
+
+  /** Takes the next batch of the log; returns whether records of it were acquired. */
+  offer(batch: OfferedBatch, now: Moment): boolean {
+    const { firstOffset, lastOffset } = batch;
+    const before = this.count;
+    // Compaction may have removed the records before this batch.
+    this.#skip(this.#position, batch.isAborted ? lastOffset : firstOffset - 1);
+    this.#position = lastOffset + 1;
+    if (batch.isAborted) return false;
+    const isOpen = this.count < this.#budget;
+    if (isOpen) this.#admit(batch, now);
+    const window = this.#window;
+    for (let offset = firstOffset; offset <= lastOffset && !this.#isOver;) {
+      const run = window.runs[window.indexAt(offset)];
+      if (run === undefined || run.first > lastOffset) break;
+      const first = Math.max(offset, run.first);
+      const last = Math.min(lastOffset, run.last);
+      offset = last + 1;
+      if (isReady(run) && (isOpen || run.unit === this.#unit)) this.#acquire(run, first, last, now);
+    }
+    return this.count > before;
+  }
+
+  #continuesUnit(offset: number): boolean {
+    const run = this.#window.runs[this.#window.indexAt(offset)];
+    return !this.#demand.isStrict && this.#unit !== null && run?.unit === this.#unit;
+  }
+
+  #skip(first: number, last: number): void {
+    if (first > last) return;
+    const window = this.#window;
+    window.cut(first);
+    window.cut(last + 1);
+    window.finish((run) => run.first >= first && run.last <= last && run.state === RecordState.AVAILABLE);
+    if (first <= window.endOffset) window.endOffset = Math.max(window.endOffset, last + 1);
+    this.hasSkipped = true;
+  }
+
+  /** Makes the records of a batch ready that are read for the first time, unless they have to wait. */
+  #admit(batch: OfferedBatch, now: Moment): void {
+    const window = this.#window;
+    const { delays, ordersKeys } = this.#settings;
+    const hasRoom = this.#hasRoom &&= hasMemory(window);
+    if (!hasRoom && hasWaiting(this.#settings)) return;
+    if (hasRoom && batch.lastOffset >= window.endOffset && batch.firstOffset <= window.endOffset) {
+      window.runs.push(newRun(window.endOffset, batch.lastOffset));
+      window.endOffset = batch.lastOffset + 1;
+    }
+    let records: readonly OfferedRecord[] | undefined;
+    for (const run of window.within(batch.firstOffset, batch.lastOffset)) {
+      if (run.unit !== null) continue;
+      if (!delays && !ordersKeys && run.checkpoint === null) run.unit = this.#unitFor(run);
+      else window.replace(run, this.#sort(run, records ??= batch.records(), now));
+    }
+  }
+
+  /** The unit of new records: that of the batch before, until it has `batchSize` records. */
+  #unitFor(run: Run): Unit {
+    const { isStrict, batchSize } = this.#demand;
+    const open = this.#open;
+    const extend = open !== null && open.last + 1 === run.first && open.count === run.count &&
+      (isStrict || open.unit.size < batchSize);
+    const next = this.#open = extend ? open : { unit: { size: 0 }, count: run.count, last: 0 };
+    next.unit.size += sizeOf(run);
+    next.last = run.last;
+    return next.unit;
+  }
+
+  /** Sorts the records of a run into delayed, blocked and available ones; returns the runs of the available ones. */
+  #sort(run: Run, records: readonly OfferedRecord[], { wallMs }: Moment): Run[] {
+    const { delayed, keys } = this.#window;
+    const { delays, ordersKeys } = this.#settings;
+    const { checkpoint, count } = run;
+    const available: Run[] = [];
+    let kept = 0;
+    for (const { offset, dueMs, key: hash } of records) {
+      if (offset < run.first || offset > run.last) continue;
+      if (checkpoint !== null && isDueBefore(dueMs, offset, checkpoint.dueMs, checkpoint.dueOffset)) continue;
+      kept++;
+      // A due record does not pass those that were due before it: a checkpoint relies on this order.
+      const waits = dueMs > wallMs || checkpoint !== null ||
+        isDueBefore(delayed.nextDueMs, delayed.nextOffset, dueMs, offset);
+      if (delays && count === 0 && waits) {
+        delayed.add(dueMs, offset);
+        continue;
+      }
+      const key = ordersKeys ? hash : null;
+      if (key !== null && !keys.add(key, { offset, count })) continue;
+      const before = available.at(-1);
+      if (key === null && before?.key === null && before.last + 1 === offset) {
+        before.last++;
+        before.unit!.size++;
+      } else {available.push({
+          ...run,
+          first: offset,
+          last: offset,
+          unit: { size: 1 },
+          key,
+          checkpoint: null,
+        });}
+    }
+    this.hasSkipped ||= kept < sizeOf(run) && checkpoint === null;
+    return available;
+  }
+
+  #acquire(ready: Run, first: number, last: number, now: Moment): void {
+    const most = Math.min(last - first + 1, this.#allowance(ready));
+    if (most <= 0) return void (this.#isOver = true);
+    const run = this.#window.within(first, first + most - 1)[0]!;
+    run.state = RecordState.ACQUIRED;
+    run.member = this.#demand.member;
+    run.dueMs = now.monotonicMs + this.#settings.lockMs;
+    run.reason = null;
+    const deliveryCount = ++run.count;
+    const before = this.ranges.at(-1);
+    const isSameUnit = run.unit === this.#unit;
+    if (isSameUnit && before?.lastOffset === first - 1 && before.deliveryCount === deliveryCount) {
+      before.lastOffset = run.last;
+    } else this.ranges.push({ firstOffset: first, lastOffset: run.last, deliveryCount });
+    this.count += most;
+    this.#ofUnit = (isSameUnit ? this.#ofUnit : 0) + most;
+    this.#unit = run.unit;
+    this.#isOver = this.#ofUnit >= this.#throttle || (this.#demand.isStrict && this.count >= this.#budget);
+    this.#window.join(run);
+  }
+
+  /**
+   * How many records of a run may be acquired. A record that crashes its worker takes all others of the fetch with it.
+   * So records that have failed often are delivered in ever smaller parts, and for the last time alone.
+   */
+  #allowance({ unit, count }: Run): number {
+    const { deliveryLimit } = this.#settings;
+    const isSameUnit = unit === this.#unit;
+    const throttledFrom = Math.max(2, Math.ceil(deliveryLimit / 2));
+    const isThrottled = count >= throttledFrom;
+    if (!isSameUnit && this.count > 0 && (isThrottled || this.#throttle < Infinity)) return 0;
+    if (deliveryLimit > 2 && count >= deliveryLimit - 1) this.#throttle = 1;
+    else if (isThrottled && this.#throttle === Infinity) {
+      this.#throttle = Math.max(1, unit!.size >> (count - throttledFrom + 1));
+    }
+    const left = this.#demand.isStrict ? this.#budget - this.count : Infinity;
+    return Math.min(left, this.#throttle - (isSameUnit ? this.#ofUnit : 0));
+  }
+}

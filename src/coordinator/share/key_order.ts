@@ -1,0 +1,44 @@
+/** Order by key: the records that are blocked by an unfinished record with the same key. */
+
+import { Deque } from "../../core/deque.ts";
+import { OffsetSet } from "./offset_set.ts";
+
+/** A blocked record. Its delivery count is above 0 only if it was delivered before the order was turned on. */
+export interface Blocked {
+  readonly offset: number;
+  readonly count: number;
+}
+
+export class KeyOrder {
+  readonly offsets = new OffsetSet();
+  /** For each key with an unfinished record, those that follow it; null while none does. */
+  readonly #queues = new Map<number, Deque<Blocked> | null>();
+
+  /** Adds a record; returns whether it is the first of its key, and so may be delivered. */
+  add(key: number, record: Blocked): boolean {
+    let queue = this.#queues.get(key);
+    if (queue === undefined) {
+      this.#queues.set(key, null);
+      return true;
+    }
+    if (queue === null) this.#queues.set(key, queue = new Deque());
+    queue.pushLast(record);
+    this.offsets.add(record.offset);
+    return false;
+  }
+
+  /** The first record of a key is finished; returns the next one, which is no longer blocked. */
+  finish(key: number): Blocked | undefined {
+    const queue = this.#queues.get(key);
+    for (let next = queue?.takeFirst(); next !== undefined; next = queue?.takeFirst()) {
+      // Retention may have deleted it.
+      if (this.offsets.delete(next.offset)) return next;
+    }
+    this.#queues.delete(key);
+    return undefined;
+  }
+
+  *blocked(): Generator<Blocked> {
+    for (const queue of this.#queues.values()) yield* queue ?? [];
+  }
+}

@@ -1,0 +1,78 @@
+/** A set of offsets that takes about one bit for each where they are dense. */
+
+const BLOCK_OFFSETS = 1024;
+
+interface Block {
+  readonly bits: Uint8Array;
+  size: number;
+}
+
+export class OffsetSet {
+  /** By the first offset that they can hold. */
+  readonly #blocks = new Map<number, Block>();
+  #size = 0;
+  #first = Infinity;
+
+  get size(): number {
+    return this.#size;
+  }
+
+  /** The lowest offset; Infinity when the set is empty. */
+  get first(): number {
+    return this.#first;
+  }
+
+  /** The offset must not be in the set. */
+  add(offset: number): void {
+    const at = offset % BLOCK_OFFSETS;
+    let block = this.#blocks.get(offset - at);
+    if (block === undefined) {
+      this.#blocks.set(offset - at, block = { bits: new Uint8Array(BLOCK_OFFSETS / 8), size: 0 });
+    }
+    block.bits[at >> 3]! |= 1 << (at & 7);
+    block.size++;
+    this.#size++;
+    this.#first = Math.min(this.#first, offset);
+  }
+
+  /** Returns whether the offset was in the set. */
+  delete(offset: number): boolean {
+    const at = offset % BLOCK_OFFSETS;
+    const block = this.#blocks.get(offset - at);
+    if (block === undefined || !has(block, at)) return false;
+    block.bits[at >> 3]! &= ~(1 << (at & 7));
+    this.#size--;
+    if (--block.size === 0) this.#blocks.delete(offset - at);
+    if (offset === this.#first) this.#first = this.#firstFrom(offset);
+    return true;
+  }
+
+  /** Deletes all offsets below `offset`. */
+  deleteBelow(offset: number): void {
+    if (offset <= this.#first) return;
+    for (const [base, { size }] of this.#blocks) {
+      if (base + BLOCK_OFFSETS > offset) continue;
+      this.#size -= size;
+      this.#blocks.delete(base);
+    }
+    this.#first = this.#firstFrom(this.#first);
+    while (this.#first < offset) this.delete(this.#first);
+  }
+
+  /** The lowest offset, given that none is below `offset`. */
+  #firstFrom(offset: number): number {
+    let base = offset - offset % BLOCK_OFFSETS;
+    let at = offset - base;
+    if (!this.#blocks.has(base)) {
+      [base, at] = [Infinity, 0];
+      for (const other of this.#blocks.keys()) base = Math.min(base, other);
+    }
+    const block = this.#blocks.get(base);
+    while (block !== undefined && !has(block, at)) at++;
+    return base + at;
+  }
+}
+
+function has({ bits }: Block, at: number): boolean {
+  return (bits[at >> 3]! & (1 << (at & 7))) !== 0;
+}

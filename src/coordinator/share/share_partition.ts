@@ -1,0 +1,301 @@
+/**
+ * The locks and delivery counts of one share group in one partition, on the partition's leader (KIP-932). It has no
+ * promise, timer or clock. After each call the driver stores {@link SharePartition.takeWrite}, writes
+ * {@link SharePartition.deadLetters} and sets a timer for {@link SharePartition.nextDeadlineMs}.
+ *
+ * Acquiring stores nothing. Every other change takes effect when it is stored; until then its records are neither
+ * delivered nor acknowledged again. One write is in flight at a time, and the next one has all changes since.
+ */
+
+import type { Refusal } from "../group/consumer/refusals.ts";
+import type { Moment } from "../shard.ts";
+import {
+  type Acknowledged,
+  type AcknowledgementBatch,
+  AcknowledgeType,
+  CHANGE_IN_FLIGHT,
+  checkHeld,
+  checkKnown,
+  invalidState,
+  rangesOf,
+} from "./acknowledgements.ts";
+import { Acquisition, type Demand, MAX_RUNS, nextOffset, roomOf } from "./acquisition.ts";
+import { StateBatches } from "./state_batches.ts";
+import { batchOf, checkpointOf, restoreWindow } from "./stored_window.ts";
+import {
+  hasWaiting,
+  isFinal,
+  RecordState,
+  type ShareSettings,
+  type StateWrite,
+  type StoredState,
+} from "./types.ts";
+import { isReady, newRun, NO_CHANGE, type Run, type Window } from "./window.ts";
+
+/** Records that go to the dead-letter topic. */
+export type DeadLetters = Readonly<Pick<Run, "first" | "last" | "count" | "isRejected" | "reason">>;
+
+/** A checkpoint is written when the stored ranges have grown by this many. */
+const CHECKPOINT_RANGES = 8_000;
+/** Due records become ready up to this many runs; the others stay where they take less memory. */
+const READY_RUNS = 500;
+/** The longest wait for a due time, because the wall clock may jump. */
+const CLOCK_CHECK_MS = 1_000;
+const MAX_REASON_LENGTH = 1_000;
+
+export class SharePartition {
+  /** The driver replaces them when the configs change. */
+  settings: ShareSettings;
+  readonly #window: Window;
+  /** A copy of the stored ranges, kept where they can grow without limit. */
+  #stored: StateBatches;
+  #checkpointAt = CHECKPOINT_RANGES;
+  #mustWrite = false;
+  #isWriting = false;
+  /** No lock expires and no back-off ends before this time. */
+  #nextDueMs = Infinity;
+
+  /** `stored` has a start offset. A back-off is not stored, so it starts again. */
+  constructor(stored: StoredState, settings: ShareSettings, now: Moment) {
+    this.settings = settings;
+    this.#window = restoreWindow(stored);
+    this.#stored = new StateBatches(stored.stateBatches);
+    for (const run of this.#window.runs) {
+      if (run.state === RecordState.ARCHIVING) run.isRejected = run.count < settings.deliveryLimit;
+      else this.#backOff(run, now);
+    }
+  }
+
+  get startOffset(): number {
+    return this.#window.startOffset;
+  }
+
+  /** Where a fetch would read; null while the limit of locks is reached. */
+  get nextOffset(): number | null {
+    return nextOffset(this.#window, this.settings);
+  }
+
+  /** The numbers of locked records, and of those that wait for a due time, a back-off or their key. */
+  get counts(): { readonly acquired: number; readonly waiting: number } {
+    const window = this.#window;
+    return {
+      acquired: window.count(({ state }) => state === RecordState.ACQUIRED),
+      waiting: window.waitingCount +
+        window.count((run) => run.state === RecordState.AVAILABLE && run.dueMs > 0),
+    };
+  }
+
+  /** Starts to acquire records. The driver calls {@link onAcquired} after each read that it has offered. */
+  acquire(demand: Demand): Acquisition {
+    return new Acquisition(this.#window, this.settings, demand);
+  }
+
+  onAcquired({ count, hasSkipped }: Acquisition, now: Moment): void {
+    if (count > 0) this.#nextDueMs = Math.min(this.#nextDueMs, now.monotonicMs + this.settings.lockMs);
+    // Without this write the lag would include the skipped offsets.
+    this.#mustWrite ||= hasSkipped && count === 0;
+    this.#takeDue(now);
+  }
+
+  /**
+   * Applies all of a member's acknowledgements or none, except that renewals before an invalid range stay. Returns the
+   * error, or whether the response must wait for the next write.
+   */
+  acknowledge(member: string, batches: readonly AcknowledgementBatch[], now: Moment): Refusal | boolean {
+    const window = this.#window;
+    const { startOffset } = window;
+    const changes: Acknowledged[] = [];
+    for (const batch of batches) {
+      const unknown = checkKnown(window, batch);
+      if (unknown !== null) return unknown;
+      for (const range of rangesOf(batch, startOffset)) {
+        const refusal = range.first === changes.at(-1)?.last
+          ? CHANGE_IN_FLIGHT
+          : checkHeld(window, member, range);
+        if (refusal !== null) return refusal;
+        if (range.type !== AcknowledgeType.RENEW) changes.push(range);
+        else if (this.settings.mayRenew) this.#renew(range, now);
+        else return invalidState("Renewing acquisition locks is not enabled for the group.");
+      }
+    }
+    for (const { first, last, type, reason } of changes) {
+      for (const run of window.within(first, last)) {
+        this.#change(run, type);
+        run.reason = reason?.slice(0, MAX_REASON_LENGTH) ?? null;
+      }
+    }
+    return changes.length > 0;
+  }
+
+  /** Releases all records of a member, because its session has ended. */
+  release(member: string): void {
+    for (const run of this.#window.runs) {
+      if (run.member === member && run.next === NO_CHANGE) this.#change(run, AcknowledgeType.RELEASE);
+    }
+  }
+
+  /** When {@link tick} has something to do, on the monotonic clock. */
+  nextDeadlineMs(now: Moment): number {
+    const waitMs = this.#window.delayed.nextDueMs - now.wallMs;
+    // Records that are due already become ready when others are acquired or finished.
+    const delayedMs = waitMs === Infinity
+      ? Infinity
+      : waitMs <= 0
+      ? CLOCK_CHECK_MS
+      : Math.min(waitMs, CLOCK_CHECK_MS);
+    return Math.min(this.#nextDueMs, now.monotonicMs + delayedMs);
+  }
+
+  /** Releases expired locks and ends waits; returns the number of records whose locks expired. */
+  tick(now: Moment): number {
+    let expired = 0;
+    if (now.monotonicMs >= this.#nextDueMs) {
+      this.#nextDueMs = Infinity;
+      for (const run of this.#window.runs) {
+        if (run.dueMs === 0 || run.next !== NO_CHANGE) continue;
+        if (run.dueMs > now.monotonicMs) this.#setDue(run, run.dueMs);
+        else if (run.state !== RecordState.ACQUIRED) run.dueMs = 0;
+        else {
+          this.#change(run, AcknowledgeType.RELEASE);
+          expired += run.last - run.first + 1;
+        }
+      }
+    }
+    this.#takeDue(now);
+    return expired;
+  }
+
+  /** The log begins at `offset` now. Returns the number of unfinished offsets that were deleted. */
+  onLogStart(offset: number): number {
+    const window = this.#window;
+    if (offset <= window.startOffset) return 0;
+    const unfinished = () => window.count(() => true) + window.waitingCount;
+    const before = unfinished() + Math.max(0, offset - window.endOffset);
+    window.endOffset = Math.max(window.endOffset, offset);
+    window.delayed.deleteBelow(offset);
+    window.keys.offsets.deleteBelow(offset);
+    window.cut(offset);
+    window.finish(({ last }) => last < offset);
+    this.#mustWrite = true;
+    return before - unfinished();
+  }
+
+  /** The changes to store; null when there are none, or until {@link onWritten} is called for the last ones. */
+  takeWrite(): StateWrite | null {
+    if (this.#isWriting || !this.#mustWrite) return null;
+    [this.#isWriting, this.#mustWrite] = [true, false];
+    const window = this.#window;
+    const { startOffset, endOffset, runs } = window;
+    const changed = runs.filter(({ next }) => next !== NO_CHANGE);
+    for (const run of changed) run.isSent = true;
+    const unfinished = window.count(({ next }) => !isFinal(next)) + window.waitingCount;
+    const deliveryCompleteCount = Math.min(endOffset - startOffset - unfinished, 0x7fffffff);
+    const write = {
+      startOffset,
+      deliveryCompleteCount,
+      stateBatches: changed.map(batchOf),
+      checkpoint: null,
+    };
+    if (!hasWaiting(this.settings) && window.waitingCount === 0) return write;
+    this.#stored.merge(write.stateBatches, startOffset);
+    if (this.#stored.size < this.#checkpointAt || this.#isRestoring) return write;
+    return { ...write, ...checkpointOf(window) };
+  }
+
+  /** A write has ended. If it failed, its records are as before, and their locks may expire. */
+  onWritten(write: StateWrite, isStored: boolean, now: Moment): void {
+    this.#isWriting = false;
+    if (isStored && write.checkpoint !== null) {
+      this.#stored = new StateBatches(write.stateBatches);
+      this.#checkpointAt = this.#stored.size + CHECKPOINT_RANGES;
+    }
+    for (const run of this.#window.runs) {
+      if (!run.isSent || (isStored && isFinal(run.next))) continue;
+      run.isSent = false;
+      if (isStored) this.#apply(run, now);
+      // Its dead letter exists, and must not be written again.
+      else if (run.state === RecordState.ARCHIVING) this.#mustWrite = true;
+      else {
+        run.next = NO_CHANGE;
+        this.#setDue(run, run.dueMs);
+      }
+    }
+    this.#window.finish(({ isSent }) => isSent);
+    this.#takeDue(now);
+  }
+
+  /** The records whose dead letters are still to be written. */
+  get deadLetters(): DeadLetters[] {
+    return this.#window.runs.filter(({ state, next }) =>
+      state === RecordState.ARCHIVING && next === NO_CHANGE
+    )
+      .map((run) => ({ ...run }));
+  }
+
+  /** The dead letters of these offsets are written, or given up. */
+  onDeadLetters(first: number, last: number): void {
+    for (const run of this.#window.within(first, last)) {
+      if (run.state === RecordState.ARCHIVING) run.next = RecordState.ARCHIVED;
+    }
+    this.#mustWrite = true;
+  }
+
+  /** Whether the log has not been searched yet for all records that waited at the last checkpoint. */
+  get #isRestoring(): boolean {
+    return this.#window.runs.some(({ checkpoint }) => checkpoint !== null);
+  }
+
+  #renew({ first, last }: Acknowledged, now: Moment): void {
+    for (const run of this.#window.within(first, last)) {
+      this.#setDue(run, now.monotonicMs + this.settings.lockMs);
+    }
+  }
+
+  #change(run: Run, type: number): void {
+    const { deliveryLimit, hasDeadLetters } = this.settings;
+    run.isRejected = type === AcknowledgeType.REJECT;
+    if (type === AcknowledgeType.ACCEPT) run.next = RecordState.ACKNOWLEDGED;
+    else if (type === AcknowledgeType.RELEASE && run.count < deliveryLimit) run.next = RecordState.AVAILABLE;
+    else {run.next = hasDeadLetters && type !== AcknowledgeType.GAP
+        ? RecordState.ARCHIVING
+        : RecordState.ARCHIVED;}
+    this.#mustWrite = true;
+  }
+
+  #apply(run: Run, now: Moment): void {
+    run.state = run.next;
+    run.next = NO_CHANGE;
+    run.member = "";
+    run.dueMs = 0;
+    if (run.state === RecordState.AVAILABLE) this.#backOff(run, now);
+  }
+
+  #backOff(run: Run, now: Moment): void {
+    const { backoffMs, maxBackoffMs } = this.settings;
+    if (backoffMs === 0 || run.count === 0) return;
+    const pauseMs = Math.min(backoffMs * 2 ** (run.count - 1), Math.max(backoffMs, maxBackoffMs));
+    this.#setDue(run, now.monotonicMs + pauseMs);
+  }
+
+  #setDue(run: Run, dueMs: number): void {
+    run.dueMs = dueMs;
+    this.#nextDueMs = Math.min(this.#nextDueMs, dueMs);
+  }
+
+  /** Makes delayed records ready that are due. Where keys are ordered, they are read again for their keys. */
+  #takeDue(now: Moment): void {
+    const window = this.#window;
+    const { delays, ordersKeys } = this.settings;
+    const wallMs = delays ? now.wallMs : Infinity;
+    if (window.delayed.offsets.size === 0 || window.delayed.nextDueMs > wallMs || this.#isRestoring) return;
+    const ready = window.runs.filter((run) => run.unit === null || isReady(run)).length;
+    const room = hasWaiting(this.settings)
+      ? Math.max(roomOf(window, this.settings), ready === 0 ? 1 : 0)
+      : Infinity;
+    for (let left = Math.min(READY_RUNS - ready, room, MAX_RUNS - window.runs.length); left > 0; left--) {
+      const offset = window.delayed.takeDue(wallMs);
+      if (offset === undefined) return;
+      window.insert({ ...newRun(offset, offset), unit: ordersKeys ? null : { size: 1 } });
+    }
+  }
+}

@@ -1,0 +1,72 @@
+/** The stored ranges of a share partition: sorted, without overlaps, and with equal neighbours joined. */
+
+import { partitionPoint } from "../../core/lists.ts";
+import type { StateBatch } from "./types.ts";
+
+export class StateBatches {
+  #list: StateBatch[] = [];
+
+  constructor(batches: readonly StateBatch[] = [], startOffset = -1) {
+    this.merge(batches, startOffset);
+  }
+
+  get size(): number {
+    return this.#list.length;
+  }
+
+  toArray(): StateBatch[] {
+    return [...this.#list];
+  }
+
+  /** Adds ranges in any order, and forgets all offsets below `startOffset`. */
+  merge(batches: readonly StateBatch[], startOffset: number): void {
+    for (const batch of batches) if (batch.firstOffset <= batch.lastOffset) this.#add(batch);
+    const list = this.#list;
+    list.splice(0, partitionPoint(list.length, (index) => list[index]!.lastOffset < startOffset));
+    const first = list[0];
+    if (first !== undefined && first.firstOffset < startOffset) {
+      list[0] = { ...first, firstOffset: startOffset };
+    }
+  }
+
+  #add(added: StateBatch): void {
+    const list = this.#list;
+    const from = partitionPoint(list.length, (index) => list[index]!.lastOffset < added.firstOffset - 1);
+    const merged: StateBatch[] = [];
+    let offset = added.firstOffset;
+    let to = from;
+    for (; to < list.length && list[to]!.firstOffset <= added.lastOffset + 1; to++) {
+      const old = list[to]!;
+      const first = Math.max(old.firstOffset, added.firstOffset);
+      const last = Math.min(old.lastOffset, added.lastOffset);
+      append(merged, old, old.firstOffset, first - 1);
+      append(merged, added, offset, first - 1);
+      append(merged, isLater(added, old) ? added : old, first, last);
+      append(merged, old, last + 1, old.lastOffset);
+      offset = last + 1;
+    }
+    append(merged, added, offset, added.lastOffset);
+    if (merged.length < MAX_ARGUMENTS) list.splice(from, to - from, ...merged);
+    else this.#list = list.slice(0, from).concat(merged, list.slice(to));
+  }
+}
+
+const MAX_ARGUMENTS = 1_000;
+
+/** Writes may arrive in any order. As in Kafka, the higher delivery count is the later one, and then the higher state. */
+function isLater(one: StateBatch, other: StateBatch): boolean {
+  return (one.deliveryCount - other.deliveryCount || one.deliveryState - other.deliveryState) > 0;
+}
+
+/** Appends offsets with the state and count of `like`, unless the range is empty. */
+function append(list: StateBatch[], like: StateBatch, firstOffset: number, lastOffset: number): void {
+  if (firstOffset > lastOffset) return;
+  const { deliveryState, deliveryCount } = like;
+  const last = list.at(-1);
+  if (
+    last?.lastOffset === firstOffset - 1 && last.deliveryState === deliveryState &&
+    last.deliveryCount === deliveryCount
+  ) {
+    list[list.length - 1] = { ...last, lastOffset };
+  } else list.push({ firstOffset, lastOffset, deliveryState, deliveryCount });
+}

@@ -1,0 +1,314 @@
+/**
+ * The share coordinator for one `__share_group_state` partition, as a step function (KIP-932): it stores the states
+ * that the leaders of partitions send. It is driven as group/group_shard.ts describes.
+ *
+ * A request changes the state in memory at once, and is answered when the log has that state. After a failed append the
+ * log lacks something, so the next request for that state writes a snapshot.
+ *
+ * The log is not compacted. Old states get new snapshots, and the driver deletes the records before the oldest one.
+ */
+
+import type { Uuid } from "../../core/ids.ts";
+import type { TopicsImage } from "../../metadata/image.ts";
+import { ErrorCode } from "../../protocol/error_codes.ts";
+import { appendErrorToResponse } from "../append_error.ts";
+import { InFlightAppends, notify, type OnSettled, type PendingAppend } from "../group/in_flight.ts";
+import type { Moment, ShardAppend, ShardEffects, ShardReply } from "../shard.ts";
+import { StateBatches } from "./state_batches.ts";
+import {
+  checkStateRequest,
+  nameOf,
+  type ShareKey,
+  stateError,
+  type StateEvent,
+  type StateRecord,
+  type StateRequest,
+  type StateResponse,
+} from "./state_requests.ts";
+import type { Checkpoint, StateWrite } from "./types.ts";
+
+/** Each field is Kafka's `share.coordinator.` config of the same words. */
+export interface StateConfig {
+  readonly updatesPerSnapshot: number;
+  readonly writeTimeoutMs: number;
+  readonly coldSnapshotIntervalMs: number;
+  readonly pruneIntervalMs: number;
+}
+
+export interface StateSources {
+  readonly topics: () => TopicsImage;
+  /** The end of the shard's log: no record that is still to be appended has a lower offset. */
+  readonly endOffset: () => number;
+}
+
+export interface StateEffects extends ShardEffects<StateRecord, StateResponse> {
+  /** The records below this offset are not needed any more; null unless it is time to delete them. */
+  readonly neededFrom: number | null;
+}
+
+interface State {
+  readonly key: ShareKey;
+  snapshotEpoch: number;
+  readonly stateEpoch: number;
+  leaderEpoch: number;
+  startOffset: number;
+  deliveryCompleteCount: number;
+  batches: StateBatches;
+  checkpoint: Checkpoint | null;
+  createTimestamp: number;
+  writeTimestamp: number;
+  /** The updates since the last snapshot. */
+  updates: number;
+}
+
+interface Append extends PendingAppend {
+  readonly name: string;
+  readonly record: StateRecord;
+  /** The record is at or after this offset. */
+  readonly offset: number;
+}
+
+export class StateShard {
+  readonly #config: StateConfig;
+  readonly #sources: StateSources;
+  #phase: "loading" | "serving" | "unloaded" = "loading";
+  readonly #states = new Map<string, State>();
+  /** The last committed snapshot of each state is at or after this offset. */
+  readonly #snapshotOffsets = new Map<string, number>();
+  /** The states of which the log lacks a record. */
+  readonly #incomplete = new Set<string>();
+  readonly #inFlight = new InFlightAppends<Append>();
+  #snapshotsDueMs = Infinity;
+  #pruneDueMs = Infinity;
+  /** The time of the last request that changed a state. Without changes the log needs no new snapshots. */
+  #changedMs = 0;
+  #now: Moment = { monotonicMs: 0, wallMs: 0 };
+  #replies: ShardReply<StateResponse>[] = [];
+  #appends: ShardAppend<StateRecord>[] = [];
+
+  constructor(config: StateConfig, sources: StateSources) {
+    this.#config = config;
+    this.#sources = sources;
+  }
+
+  get size(): number {
+    return this.#states.size;
+  }
+
+  /** Takes over a record of the log, which is at or after `offset`; only before "loaded". */
+  replay(record: StateRecord, offset: number): void {
+    this.#apply(record);
+    this.#noteSnapshot({ name: nameOf(record.key), record, offset });
+  }
+
+  step(event: StateEvent, now: Moment): StateEffects {
+    this.#now = now;
+    let neededFrom: number | null = null;
+    if ("token" in event) this.#onRequest(event);
+    else if (event.type === "loaded") this.#onLoaded();
+    else if (event.type === "unload") this.#onUnload();
+    else if (event.type === "appended") this.#onAppended(event.appendId);
+    else if (event.type === "appendFailed") this.#onAppendFailed(event.appendId, event.errorCode);
+    else if (event.type === "topicsDeleted") this.#deleteStates((topicId) => event.topicIds.has(topicId));
+    else if (this.#phase === "serving") neededFrom = this.#onTick();
+    const nextDeadlineMs = Math.min(this.#inFlight.nextDueMs, this.#snapshotsDueMs, this.#pruneDueMs);
+    const effects = { replies: this.#replies, appends: this.#appends, nextDeadlineMs, neededFrom };
+    [this.#replies, this.#appends] = [[], []];
+    return effects;
+  }
+
+  #onLoaded(): void {
+    this.#phase = "serving";
+    this.#changedMs = this.#now.wallMs;
+    this.#snapshotsDueMs = this.#now.monotonicMs + this.#config.coldSnapshotIntervalMs;
+    this.#pruneDueMs = this.#now.monotonicMs + this.#config.pruneIntervalMs;
+  }
+
+  #onRequest(request: StateRequest): void {
+    const reply = (response: StateResponse) => void this.#replies.push({ token: request.token, response });
+    if (this.#phase !== "serving") {
+      const isLoading = this.#phase === "loading";
+      return reply(
+        stateError(isLoading ? ErrorCode.COORDINATOR_LOAD_IN_PROGRESS : ErrorCode.NOT_COORDINATOR),
+      );
+    }
+    const name = nameOf(request.key);
+    const refusal = checkStateRequest(request, this.#states.get(name), this.#sources.topics());
+    if (refusal !== null) return reply(refusal);
+    const record = this.#recordFor(request, name);
+    if (record !== null) this.#changedMs = this.#now.wallMs;
+    const pending = record === null ? this.#inFlight.last : this.#append(record);
+    const state = this.#states.get(name);
+    const isRead = request.type === "read" || request.type === "summary";
+    const response = isRead && state !== undefined ? describe(state, request.type === "read") : stateError(0);
+    const onSettled: OnSettled = (errorCode) => {
+      // An earlier append has failed, so the log does not have all that was read.
+      const code = isRead && this.#incomplete.has(name)
+        ? errorCode || ErrorCode.COORDINATOR_NOT_AVAILABLE
+        : errorCode;
+      reply(code === ErrorCode.NONE ? response : stateError(appendErrorToResponse(code)));
+    };
+    if (pending === undefined) reply(response);
+    else if (pending.dueMs <= this.#now.monotonicMs) onSettled(ErrorCode.REQUEST_TIMED_OUT);
+    else pending.waiters.push(onSettled);
+  }
+
+  /** The record that a valid request needs; null when the log has, or will have, all of its state. */
+  #recordFor(request: StateRequest, name: string): StateRecord | null {
+    const { key } = request;
+    const state = this.#states.get(name);
+    const isIncomplete = this.#incomplete.has(name);
+    if (request.type === "initialize") {
+      const { stateEpoch, startOffset } = request;
+      // A repeated request for a new partition may come after its first records are finished.
+      if (
+        startOffset <= 0 && stateEpoch === state?.stateEpoch && startOffset <= state.startOffset &&
+        !isIncomplete
+      ) {
+        return null;
+      }
+      const { wallMs } = this.#now;
+      const value = {
+        ...{ snapshotEpoch: (state?.snapshotEpoch ?? -1) + 1, stateEpoch, leaderEpoch: 0, startOffset },
+        ...{ deliveryCompleteCount: startOffset === -1 ? -1 : 0, stateBatches: [], checkpoint: null },
+        ...{ createTimestamp: wallMs, writeTimestamp: wallMs },
+      };
+      return { type: "snapshot", key, value };
+    }
+    if (request.type === "delete" || state === undefined) {
+      return state !== undefined || isIncomplete ? { type: "snapshot", key, value: null } : null;
+    }
+    if (request.type === "write") return this.#recordOf(state, state.leaderEpoch, request);
+    const leaderEpoch = request.type === "read" ? request.leaderEpoch : state.leaderEpoch;
+    if (leaderEpoch === state.leaderEpoch && !isIncomplete) return null;
+    return this.#recordOf(state, leaderEpoch, { ...state, stateBatches: [], checkpoint: null });
+  }
+
+  /** An update, or a snapshot when one is due. Writes may come late, so neither start offset nor count goes back. */
+  #recordOf(state: State, leaderEpoch: number, write: StateWrite): StateRecord {
+    const { key, snapshotEpoch } = state;
+    const startOffset = Math.max(state.startOffset, write.startOffset);
+    const countOf = (one: Pick<StateWrite, "startOffset" | "deliveryCompleteCount">) =>
+      one.startOffset === startOffset ? one.deliveryCompleteCount : -1;
+    const deliveryCompleteCount = Math.max(countOf(state), countOf(write));
+    const isSnapshot = state.updates >= this.#config.updatesPerSnapshot || write.checkpoint !== null ||
+      this.#incomplete.has(nameOf(key));
+    const before = isSnapshot && write.checkpoint === null ? state.batches.toArray() : [];
+    const stateBatches = new StateBatches(before.concat(write.stateBatches), startOffset).toArray();
+    const value = { snapshotEpoch, leaderEpoch, startOffset, deliveryCompleteCount, stateBatches };
+    if (!isSnapshot) return { type: "update", key, value };
+    const checkpoint = write.checkpoint ?? state.checkpoint;
+    const snapshot = {
+      ...{ ...value, snapshotEpoch: snapshotEpoch + 1, stateEpoch: state.stateEpoch },
+      ...{ createTimestamp: this.#now.wallMs, writeTimestamp: this.#now.wallMs },
+      checkpoint: checkpoint !== null && checkpoint.endOffset > startOffset ? checkpoint : null,
+    };
+    return { type: "snapshot", key, value: snapshot };
+  }
+
+  #append(record: StateRecord): Append {
+    const name = nameOf(record.key);
+    this.#apply(record);
+    if (record.type === "snapshot") this.#incomplete.delete(name);
+    const dueMs = this.#now.monotonicMs + this.#config.writeTimeoutMs;
+    const appendId = this.#inFlight.add({
+      name,
+      record,
+      offset: this.#sources.endOffset(),
+      dueMs,
+      waiters: [],
+    });
+    this.#appends.push({ appendId, records: [record] });
+    return this.#inFlight.last!;
+  }
+
+  #apply(record: StateRecord): void {
+    const name = nameOf(record.key);
+    if (record.value === null) return void this.#states.delete(name);
+    if (record.type === "snapshot") {
+      const { stateBatches, ...value } = record.value;
+      const batches = new StateBatches(stateBatches);
+      return void this.#states.set(name, { ...value, key: record.key, batches, updates: 0 });
+    }
+    const state = this.#states.get(name);
+    // The snapshot before this update was deleted from the log, so a newer one follows.
+    if (state === undefined) return;
+    const { leaderEpoch, startOffset, deliveryCompleteCount, stateBatches } = record.value;
+    state.leaderEpoch = Math.max(state.leaderEpoch, leaderEpoch);
+    if (startOffset !== -1) state.startOffset = startOffset;
+    state.deliveryCompleteCount = deliveryCompleteCount;
+    state.batches.merge(stateBatches, state.startOffset);
+    state.updates++;
+  }
+
+  #noteSnapshot({ name, record, offset }: Pick<Append, "name" | "record" | "offset">): void {
+    if (record.value === null) this.#snapshotOffsets.delete(name);
+    else if (record.type === "snapshot") this.#snapshotOffsets.set(name, offset);
+  }
+
+  #onAppended(appendId: number): void {
+    for (let next = this.#inFlight.takeUpTo(appendId); next; next = this.#inFlight.takeUpTo(appendId)) {
+      this.#noteSnapshot(next);
+      notify(next, ErrorCode.NONE);
+    }
+  }
+
+  #onAppendFailed(appendId: number, errorCode: number): void {
+    const append = this.#inFlight.take(appendId);
+    if (append === undefined) return;
+    this.#incomplete.add(append.name);
+    notify(append, errorCode);
+  }
+
+  /** Returns the first offset that is still needed, when it is time to prune. */
+  #onTick(): number | null {
+    const { monotonicMs } = this.#now;
+    this.#inFlight.giveUp(monotonicMs);
+    if (monotonicMs >= this.#snapshotsDueMs) {
+      this.#snapshotsDueMs = monotonicMs + this.#config.coldSnapshotIntervalMs;
+      // These topics were deleted while no broker had this shard loaded.
+      this.#deleteStates((topicId) => !this.#sources.topics().byId.has(topicId));
+      this.#snapshotColdStates();
+    }
+    if (monotonicMs < this.#pruneDueMs) return null;
+    this.#pruneDueMs = monotonicMs + this.#config.pruneIntervalMs;
+    let neededFrom = this.#sources.endOffset();
+    for (const offset of this.#snapshotOffsets.values()) neededFrom = Math.min(neededFrom, offset);
+    for (const { offset } of this.#inFlight) neededFrom = Math.min(neededFrom, offset);
+    return neededFrom;
+  }
+
+  #snapshotColdStates(): void {
+    const { wallMs } = this.#now;
+    const coldBeforeMs = Math.min(this.#changedMs, wallMs - this.#config.coldSnapshotIntervalMs);
+    for (const { key, batches, updates: _, ...state } of [...this.#states.values()]) {
+      if (state.writeTimestamp > coldBeforeMs) continue;
+      const snapshotEpoch = state.snapshotEpoch + 1;
+      const value = { ...state, snapshotEpoch, writeTimestamp: wallMs, stateBatches: batches.toArray() };
+      this.#append({ type: "snapshot", key, value });
+    }
+  }
+
+  #deleteStates(isDeleted: (topicId: Uuid) => boolean): void {
+    if (this.#phase !== "serving") return;
+    for (const { key } of [...this.#states.values()]) {
+      if (isDeleted(key.topicId)) this.#append({ type: "snapshot", key, value: null });
+    }
+  }
+
+  #onUnload(): void {
+    this.#phase = "unloaded";
+    for (const append of this.#inFlight) notify(append, ErrorCode.NOT_COORDINATOR);
+    this.#inFlight.clear();
+    this.#snapshotsDueMs = this.#pruneDueMs = Infinity;
+  }
+}
+
+function describe(state: State, withBatches: boolean): StateResponse {
+  const { stateEpoch, leaderEpoch, startOffset, deliveryCompleteCount, checkpoint } = state;
+  return {
+    ...stateError(ErrorCode.NONE),
+    ...{ stateEpoch, leaderEpoch, startOffset, deliveryCompleteCount, checkpoint },
+    stateBatches: withBatches ? state.batches.toArray() : [],
+  };
+}

@@ -1,0 +1,53 @@
+/** Converts between the window of a share partition and its stored state. */
+
+import { StateBatches } from "./state_batches.ts";
+import { isFinal, RecordState, type StateBatch, type StoredState } from "./types.ts";
+import { newRun, NO_CHANGE, type Run, Window } from "./window.ts";
+
+/** The window of a new leader: there are no locks, and offsets without a stored range were not delivered. */
+export function restoreWindow({ startOffset, stateBatches, checkpoint }: StoredState): Window {
+  const window = new Window(startOffset);
+  const addGap = (end: number) => {
+    const checkedEnd = Math.min(end, checkpoint?.endOffset ?? 0);
+    if (window.endOffset < checkedEnd && checkpoint!.dueMs >= 0) {
+      window.runs.push({ ...newRun(window.endOffset, checkedEnd - 1), checkpoint });
+    }
+    const first = Math.max(window.endOffset, checkedEnd);
+    if (first < end) window.runs.push(newRun(first, end - 1));
+    window.endOffset = Math.max(window.endOffset, end);
+  };
+  for (const batch of new StateBatches(stateBatches, startOffset).toArray()) {
+    const { firstOffset, lastOffset, deliveryState, deliveryCount } = batch;
+    addGap(firstOffset);
+    window.endOffset = lastOffset + 1;
+    if (isFinal(deliveryState)) continue;
+    const run = newRun(firstOffset, lastOffset, deliveryCount);
+    const isArchiving = deliveryState === RecordState.ARCHIVING;
+    window.runs.push(isArchiving ? { ...run, state: deliveryState, unit: { size: 1 } } : run);
+  }
+  addGap(checkpoint?.endOffset ?? 0);
+  return window;
+}
+
+/** The stored form of a run. Acquiring is not stored. */
+export function batchOf({ first, last, state, count, next }: Run): StateBatch {
+  const isLocked = next === NO_CHANGE && state === RecordState.ACQUIRED;
+  return {
+    firstOffset: first,
+    lastOffset: last,
+    deliveryState: isLocked ? RecordState.AVAILABLE : next === NO_CHANGE ? state : next,
+    deliveryCount: isLocked ? count - 1 : count,
+  };
+}
+
+/** The whole window as a checkpoint. No run may depend on an earlier checkpoint. */
+export function checkpointOf(window: Window): StoredState {
+  const { startOffset, endOffset, runs, delayed, keys } = window;
+  const blocked = Array.from(keys.blocked(), ({ offset, count }) => newRun(offset, offset, count));
+  const unfinished = runs.concat(blocked).sort((one, other) => one.first - other.first).map(batchOf);
+  const next = delayed.offsets.size === 0
+    ? { dueMs: -1, dueOffset: -1 }
+    : { dueMs: delayed.nextDueMs, dueOffset: delayed.nextOffset };
+  const stateBatches = new StateBatches(unfinished, startOffset).toArray();
+  return { startOffset, stateBatches, checkpoint: { endOffset, ...next } };
+}

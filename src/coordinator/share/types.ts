@@ -1,0 +1,70 @@
+/** The states of records in share groups (KIP-932), how they are stored, and the settings of a group. */
+
+/** With Kafka's numbers. ACKNOWLEDGED and ARCHIVED are final. */
+export const RecordState = {
+  AVAILABLE: 0,
+  ACQUIRED: 1,
+  ACKNOWLEDGED: 2,
+  /** On its way to the dead-letter topic (KIP-1191). */
+  ARCHIVING: 3,
+  ARCHIVED: 4,
+} as const;
+
+export function isFinal(state: number): boolean {
+  return state === RecordState.ACKNOWLEDGED || state === RecordState.ARCHIVED;
+}
+
+/** Consecutive offsets with the same state and delivery count. */
+export interface StateBatch {
+  readonly firstOffset: number;
+  readonly lastOffset: number;
+  readonly deliveryState: number;
+  readonly deliveryCount: number;
+}
+
+/**
+ * Sluice's short form of a state with too many ranges for one record. The stored ranges list the unfinished records
+ * below `endOffset`, except those that wait for their due time: these have (due time, offset) at or after (`dueMs`,
+ * `dueOffset`). All other records below `endOffset` are finished. Kafka ignores a checkpoint and delivers them again.
+ */
+export interface Checkpoint {
+  readonly endOffset: number;
+  /** -1 when no record waits. */
+  readonly dueMs: number;
+  readonly dueOffset: number;
+}
+
+/** The stored state of a group in one partition. */
+export interface StoredState {
+  /** -1 until the leader has applied `share.auto.offset.reset`. */
+  readonly startOffset: number;
+  readonly stateBatches: readonly StateBatch[];
+  readonly checkpoint: Checkpoint | null;
+}
+
+/** Changes of a stored state. With a checkpoint, the ranges replace all stored ones. */
+export interface StateWrite extends StoredState {
+  /** The finished records from the start offset on; lag is computed with it. -1 when unknown. */
+  readonly deliveryCompleteCount: number;
+}
+
+/** The configs of a group that its partitions use. */
+export interface ShareSettings {
+  readonly lockMs: number;
+  readonly deliveryLimit: number;
+  readonly maxLocks: number;
+  readonly mayRenew: boolean;
+  readonly hasDeadLetters: boolean;
+  /** The pause after the first delivery, which doubles with each further one; 0 for none. */
+  readonly backoffMs: number;
+  readonly maxBackoffMs: number;
+  /** Whether records wait for the due time in their header. */
+  readonly delays: boolean;
+  /** Whether only the first unfinished record of a key is delivered. */
+  readonly ordersKeys: boolean;
+}
+
+/** Whether records may wait, so that the start offset can stay far behind the deliveries. */
+export function hasWaiting({ backoffMs, delays, ordersKeys }: ShareSettings): boolean {
+  return backoffMs > 0 || delays || ordersKeys;
+}

@@ -1,0 +1,172 @@
+/**
+ * The unfinished records of a share partition. Each offset below `endOffset` is in a run, or waits for its due time, or
+ * is blocked by its key; otherwise it is finished and takes no memory.
+ */
+
+import { partitionPoint } from "../../core/lists.ts";
+import { DelayedRecords } from "./delayed_records.ts";
+import { KeyOrder } from "./key_order.ts";
+import { type Checkpoint, RecordState } from "./types.ts";
+
+/** Records that were first acquired together. They are delivered again together, until they have failed too often. */
+export interface Unit {
+  size: number;
+}
+
+export const NO_CHANGE = -1;
+
+/** Consecutive records in the same state. */
+export interface Run {
+  first: number;
+  last: number;
+  /** AVAILABLE, ACQUIRED or ARCHIVING. */
+  state: number;
+  /** The deliveries so far. */
+  count: number;
+  /** The holder of the lock; empty for none. */
+  member: string;
+  /** When the lock expires or the back-off ends, on the monotonic clock; 0 without either. */
+  dueMs: number;
+  /** Null until the records have been read from the log. */
+  unit: Unit | null;
+  /** The hash of its key, for a single record that blocks the others of this key. */
+  key: number | null;
+  /** The state that it gets when that is stored, or {@link NO_CHANGE}. */
+  next: number;
+  /** Whether `next` is in the write that is in flight. */
+  isSent: boolean;
+  /** For the dead letter: whether a worker rejected it, and the worker's reason. */
+  isRejected: boolean;
+  reason: string | null;
+  /** Set where only the due times tell which records are unfinished. */
+  checkpoint: Checkpoint | null;
+}
+
+/** Available records that have not been read from the log. */
+export function newRun(first: number, last: number, count = 0): Run {
+  return {
+    first,
+    last,
+    state: RecordState.AVAILABLE,
+    count,
+    member: "",
+    dueMs: 0,
+    unit: null,
+    key: null,
+    next: NO_CHANGE,
+    isSent: false,
+    isRejected: false,
+    reason: null,
+    checkpoint: null,
+  };
+}
+
+export function sizeOf({ first, last }: Run): number {
+  return last - first + 1;
+}
+
+/** Whether a fetch may acquire the run now. */
+export function isReady({ state, dueMs, unit }: Run): boolean {
+  return state === RecordState.AVAILABLE && dueMs === 0 && unit !== null;
+}
+
+export class Window {
+  /** Sorted by offset. */
+  runs: Run[] = [];
+  readonly delayed = new DelayedRecords();
+  readonly keys = new KeyOrder();
+  /** The first offset that was never read for the group. */
+  endOffset: number;
+
+  constructor(endOffset: number) {
+    this.endOffset = endOffset;
+  }
+
+  /** The first unfinished offset. */
+  get startOffset(): number {
+    const firstRun = this.runs[0]?.first ?? this.endOffset;
+    return Math.min(firstRun, this.delayed.offsets.first, this.keys.offsets.first);
+  }
+
+  /** The records that wait for their due time or their key. */
+  get waitingCount(): number {
+    return this.delayed.offsets.size + this.keys.offsets.size;
+  }
+
+  /** The number of records in the runs that pass `test`. */
+  count(test: (run: Run) => boolean): number {
+    let count = 0;
+    for (const run of this.runs) if (test(run)) count += sizeOf(run);
+    return count;
+  }
+
+  /** The index of the first run that ends at or after `offset`. */
+  indexAt(offset: number): number {
+    const { runs } = this;
+    return partitionPoint(runs.length, (index) => runs[index]!.last < offset);
+  }
+
+  /** Splits the run with `offset`, so that one begins there; returns the index of the first run from `offset` on. */
+  cut(offset: number): number {
+    const index = this.indexAt(offset);
+    const run = this.runs[index];
+    if (run === undefined || run.first >= offset) return index;
+    this.runs.splice(index + 1, 0, { ...run, first: offset });
+    run.last = offset - 1;
+    return index + 1;
+  }
+
+  /** The runs from `first` to `last`, cut at both ends. */
+  within(first: number, last: number): Run[] {
+    const from = this.cut(first);
+    return this.runs.slice(from, this.cut(last + 1));
+  }
+
+  /** Puts `runs` in the place of a run. */
+  replace(run: Run, runs: readonly Run[]): void {
+    const index = this.indexAt(run.first);
+    if (runs.length === 1) this.runs[index] = runs[0]!;
+    else if (runs.length === 0) this.runs.splice(index, 1);
+    else this.runs = this.runs.slice(0, index).concat(runs, this.runs.slice(index + 1));
+  }
+
+  insert(run: Run): void {
+    this.runs.splice(this.indexAt(run.first), 0, run);
+  }
+
+  /** Joins a run with the one before it, if they differ only in their offsets. */
+  join(run: Run): void {
+    const index = this.indexAt(run.first);
+    const before = this.runs[index - 1];
+    if (before === undefined || !continues(before, run)) return;
+    before.last = run.last;
+    this.runs.splice(index, 1);
+  }
+
+  /** Removes the runs that pass `test`, and unblocks the next records of their keys. */
+  finish(test: (run: Run) => boolean): void {
+    const kept: Run[] = [];
+    const keys: number[] = [];
+    for (const run of this.runs) {
+      const before = kept.at(-1);
+      if (test(run)) {
+        if (run.key !== null) keys.push(run.key);
+      } else if (before !== undefined && continues(before, run)) before.last = run.last;
+      else kept.push(run);
+    }
+    this.runs = kept;
+    for (const key of keys) {
+      const next = this.keys.finish(key);
+      if (next !== undefined) {
+        this.insert({ ...newRun(next.offset, next.offset, next.count), unit: { size: 1 }, key });
+      }
+    }
+  }
+}
+
+function continues(one: Run, next: Run): boolean {
+  return one.last + 1 === next.first && one.unit === next.unit && one.unit !== null &&
+    one.state === next.state &&
+    one.count === next.count && one.member === next.member && one.dueMs === next.dueMs &&
+    one.next === NO_CHANGE && next.next === NO_CHANGE && one.state !== RecordState.ARCHIVING;
+}
