@@ -104,7 +104,8 @@ Deno.test("a restart goes on from the disk, and the changelog has one record for
   await eventually(async () => void await trimPartitions(w.cluster, [{ ...place, offset: end! - 1 }]));
   await produce(w.cluster, changelog, [recordOf("b", "7")]);
   await store(w.cluster, w.input, [["a", "1"], ["b", "1"]]);
-  await using _ = await w.start(declare);
+  // A trimmed changelog is refused otherwise.
+  await using _ = await w.start(declare, { acceptStateChanges: true });
   await eventually(async () => assert.deepEqual((await w.values()).slice(5_000), ["5001", "8"]));
 });
 
