@@ -44,7 +44,7 @@ Deno.test("the laboratory kills and starts nodes, and refuses what is not possib
   assert.notEqual(data.nodeId, 1);
   const impossible = await act(demo, 1, "isolate");
   assert.equal(impossible.status, 409);
-  assert.match((await impossible.json()).detail, /not possible/);
+  assert.match((await impossible.json()).detail, /cannot isolate node 1 in its current state/);
   assert.equal((await act(demo, 9, "kill")).status, 409);
   assert.equal((await act(demo, 2, "explode")).status, 404);
   assert.equal((await act(demo, 1, "start")).status, 204);

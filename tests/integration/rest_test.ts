@@ -286,9 +286,9 @@ Deno.test("bodies that are no records are refused, and say where", async () => {
     text: `{"value":1}\n\n{"value":1,"valeu":1}`,
     headers: { "content-type": "application/x-ndjson" },
   });
-  assert.match(detail, /^line 3: the body is not as it must be: \/valeu is not a field; wanted key, /);
+  assert.match(detail, /^line 3: invalid body: \/valeu is not a field; wanted key, /);
   const list = await rest.refused(422, "POST", path, { text: "[]" });
-  assert.equal(list.detail, "the body is not as it must be: [] is not an object");
+  assert.equal(list.detail, "invalid body: [] is not an object");
   await rest.refused(404, "POST", path, { body: { value: 1, partition: 99 } });
   const tooLarge = await rest.refused(413, "POST", path, { body: { value: "x".repeat(200_000) } });
   assert.equal(tooLarge.error, "MESSAGE_TOO_LARGE");
