@@ -143,7 +143,7 @@ Deno.test({
       await write();
       await eventually(checkAll, 120_000);
     }
-    assert.match(first.said + second.said, /restoring the stores of task: .* is damaged: checksum mismatch/);
+    assert.match(first.said + second.said, /restoring the stores of task .* is damaged: checksum mismatch/);
     for (const instance of instances) assert.doesNotMatch(await instance.end("SIGTERM"), /bug in Sluice/);
   },
 });
