@@ -31,6 +31,8 @@ export class MachineClock implements Clock {
   readonly #rate: number;
   readonly #settings: ClockSettings;
   #jumpedMs = 0;
+  /** The latest time before a jump. */
+  #peakMs = 0;
 
   constructor(scheduler: Scheduler, settings: ClockSettings) {
     this.#scheduler = scheduler;
@@ -43,12 +45,18 @@ export class MachineClock implements Clock {
     return Math.floor(this.#settings.wallMs + passedMs) + this.#jumpedMs;
   }
 
+  /** The latest time that the wall clock has shown. */
+  latestWallMs(): number {
+    return Math.max(this.#peakMs, this.wallMs());
+  }
+
   monotonicMs(): number {
     return this.#monotonicMsAt(this.#scheduler.nowUs);
   }
 
   /** Sets the wall clock forward, or back with a negative number, as an operator or NTP does. */
   jump(byMs: number): void {
+    this.#peakMs = this.latestWallMs();
     this.#jumpedMs += byMs;
   }
 

@@ -12,6 +12,9 @@ type Setting = string | number | boolean;
 /** The log directories of a node: both, or the first. */
 export const LOG_DIRS = ["/data", "/more"] as const;
 
+/** How long a worker of a share group may keep a record. */
+export const SHARE_LOCK_MS = 1000;
+
 /** Draws what all nodes of a cluster are configured with. */
 export function drawSharedConfig(prng: Prng, plan: ClusterPlan): Record<string, Setting> {
   return {
@@ -37,6 +40,18 @@ export function drawSharedConfig(prng: Prng, plan: ClusterPlan): Record<string, 
     "group.consumer.session.timeout.ms": 2500,
     "group.consumer.min.heartbeat.interval.ms": 100,
     "group.consumer.heartbeat.interval.ms": 500,
+    "group.share.min.session.timeout.ms": 1000,
+    "group.share.session.timeout.ms": 6000,
+    "group.share.min.record.lock.duration.ms": SHARE_LOCK_MS,
+    "group.share.record.lock.duration.ms": SHARE_LOCK_MS,
+    "share.coordinator.state.topic.num.partitions": 2,
+    "share.coordinator.state.topic.replication.factor": plan.replicationFactor,
+    "share.coordinator.state.topic.min.isr": plan.minInSync,
+    "share.coordinator.snapshot.update.records.per.snapshot": 10,
+    "share.coordinator.cold.partition.snapshot.interval.ms": 1500,
+    "share.coordinator.state.topic.prune.interval.ms": 1000,
+    "share.coordinator.write.timeout.ms": 2000,
+    "errors.deadletterqueue.topic.name.prefix": "",
     "group.initial.rebalance.delay.ms": prng.pick([0, 0, 300]),
     // A node that is cut off may give up a request before it gets the answer.
     "request.timeout.ms": prng.pick([3000, 30_000]),

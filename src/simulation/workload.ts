@@ -13,6 +13,7 @@ import { Outsider } from "./clients/outsider.ts";
 import { PlainProducer } from "./clients/plain_producer.ts";
 import { TailingConsumer } from "./clients/tailing_consumer.ts";
 import { Rescuer } from "./clients/rescuer.ts";
+import { shareClients } from "./clients/shares/share_clients.ts";
 import { streamClients } from "./clients/streams/stream_clients.ts";
 import { CommittedConsumer } from "./clients/transactions/committed_consumer.ts";
 import { TxnLoop } from "./clients/transactions/txn_loop.ts";
@@ -33,9 +34,9 @@ const SETTLING_US = 15e6;
 
 /**
  * The clients of a run: all kinds, only those that write and read in transactions, all kinds with groups of the
- * consumer protocol (KIP-848), or only a stream program and those around it.
+ * consumer protocol (KIP-848), only a stream program and those around it, or only a share group.
  */
-export const clientChoices = ["all", "transactions", "consumers", "streams"] as const;
+export const clientChoices = ["all", "transactions", "consumers", "streams", "shares"] as const;
 export type ClientChoice = (typeof clientChoices)[number];
 
 export class Workload {
@@ -125,7 +126,7 @@ export class Workload {
 
   /** Whether nobody else uses the cluster. */
   get #isAboutTransactions(): boolean {
-    return this.#choice === "transactions" || this.#choice === "streams";
+    return ["transactions", "streams", "shares"].includes(this.#choice);
   }
 
   async #createTransactional(): Promise<void> {
@@ -136,8 +137,9 @@ export class Workload {
     const [from] = await this.#createTopic(`${TRANSACTIONAL}from`, kind, drawPartitions);
     const [to] = await this.#createTopic(`${TRANSACTIONAL}to`, kind, drawPartitions);
     if (from === undefined || to === undefined) return;
-    if (this.#choice === "streams") {
-      this.#clients.push(...await streamClients((name) => this.clientOptions(name), { from, to }));
+    if (this.#choice === "streams" || this.#choice === "shares") {
+      const clientsOf = this.#choice === "streams" ? streamClients : shareClients;
+      this.#clients.push(...await clientsOf((name) => this.clientOptions(name), { from, to }));
     } else this.#transactional = { from, to, transactions: new Transactions(this.#world.findings) };
   }
 

@@ -33,6 +33,12 @@ Deno.test("a stream program counts each record once, whatever happens to it and 
   for (const nodes of [1, 3]) await passes({ seed: nodes, seconds: 8, nodes, clients: "streams" });
 });
 
+Deno.test("a share group ends every record, none early, in the order of keys and with one holder", async () => {
+  for (let seed = 1; seed <= 8; seed++) {
+    await passes({ seed, seconds: 8, nodes: 1 + 2 * (seed % 3), clients: "shares" });
+  }
+});
+
 Deno.test("damage is neither served nor spread, and is repaired from any replica", async () => {
   for (let seed = 1; seed <= 4; seed++) {
     await passes({
