@@ -1107,6 +1107,6 @@ complete -c sluice -n '__sluice_in demo' -l idle -d 'Start without the sample tr
 complete -c sluice -n '__sluice_in demo' -l logs -d 'Show the logs of the nodes on standard error'
 complete -c sluice -n '__sluice_in demo' -s h -l help -d 'Show help for the command'
 complete -c sluice -n '__sluice_in help' -s h -l help -d 'Show help for the command'
-complete -c sluice -n '__sluice_in help' -a 'broker controller topic produce consume group schema config user transaction acl quota cluster certificate log stream bench doctor context demo help completions clients scripting consumer-groups retention testing running clustering sizing remote-storage buckets security monitoring damage backup upgrading troubleshooting migrating exactly-once streams stream-reference rest schema-registry limits configs metrics'
+complete -c sluice -n '__sluice_in help' -a 'broker controller topic produce consume group schema config user transaction acl quota cluster certificate log stream bench doctor context demo help completions clients scripting consumer-groups queues retention testing running clustering sizing remote-storage buckets security monitoring damage backup upgrading troubleshooting migrating exactly-once streams stream-reference rest schema-registry limits configs metrics'
 complete -c sluice -n '__sluice_in completions' -s h -l help -d 'Show help for the command'
 complete -c sluice -n '__sluice_in completions' -a 'bash zsh fish'

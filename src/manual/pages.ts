@@ -28,6 +28,11 @@ export const manualPages: readonly ManualPage[] = [
     load: () => import("./consumer-groups.md", { with: { type: "text" } }),
   },
   {
+    name: "queues",
+    brief: "Share groups: workers, retries, due times and dead letters",
+    load: () => import("./queues.md", { with: { type: "text" } }),
+  },
+  {
     name: "retention",
     brief: "Which records stay: retention and compaction",
     load: () => import("./retention.md", { with: { type: "text" } }),

@@ -22,7 +22,8 @@ import { startCluster, type TestCluster } from "../harness/cluster.ts";
 import { becomes, until } from "../harness/eventually.ts";
 import { GroupMember, subscriptionTo } from "../harness/group_member.ts";
 import { moves, Scrape, type Watched } from "../harness/metrics.ts";
-import { createTopic, produceTo, tryFetch, tryProduce } from "../harness/requests.ts";
+import { createTopic, produceTo, setConfigs, tryFetch, tryProduce } from "../harness/requests.ts";
+import { newQueue, REJECT, RENEW, send, SHARE_CONFIGS, ShareMember } from "../harness/share_member.ts";
 import { hasTinyDisks, withTinyDisk } from "../harness/tiny_disk.ts";
 import { WireClient } from "../harness/wire.ts";
 
@@ -291,6 +292,36 @@ const onOneNode: readonly Cause<Single>[] = [
       assert.equal(responses[0]!.partitionResponses[0]!.errorCode, 0);
     },
   },
+  {
+    name: "the workers of a share group lock, release, reject and lose records",
+    moves: [
+      ["sluice_share_group_lag_records"],
+      ["sluice_share_group_locked_records"],
+      ["sluice_share_group_waiting_records"],
+      ["sluice_share_sessions"],
+      ["sluice_share_acquired_records_total"],
+      ["sluice_share_acknowledged_records_total", { type: "reject" }],
+      ["sluice_share_expired_locks_total"],
+      ["sluice_share_deleted_records_total"],
+      ["sluice_share_dead_letters_total"],
+      ["sluice_share_dead_letter_failures_total"],
+    ],
+    async happen({ wire }) {
+      const queue = await newQueue(wire, {
+        ...{ "share.retry.backoff.ms": 3_600_000, "errors.deadletterqueue.topic.name": "dlq.late" },
+        ...{ "errors.deadletterqueue.whole.record.enable": true, "share.record.lock.duration.ms": 60_000 },
+      });
+      const worker = new ShareMember(wire, queue);
+      await send(wire, queue, 5);
+      const topics = [{ name: queue.topic, partitions: [{ partitionIndex: 0, offset: 1 }] }];
+      await worker.take();
+      await wire.send(deleteRecords, 2, { topics, timeoutMs: 10_000 });
+      await setConfigs(wire, { group: queue.groupId }, { "share.record.lock.duration.ms": 1000 });
+      await becomes(async () => (await worker.fetchOnce()).acquisitionLockTimeoutMs, 1000);
+      await worker.acknowledge([[1, 2, REJECT, RENEW]]);
+      await createTopic(wire, "dlq.late", { configs: { "errors.deadletterqueue.group.enable": "true" } });
+    },
+  },
 ];
 
 Deno.test({
@@ -300,7 +331,7 @@ Deno.test({
 }, async (test) => {
   await using broker = await startBroker({
     http: "127.0.0.1:0",
-    configs: { "max.connections": 16, "metrics.max.partitions": 100 },
+    configs: { ...SHARE_CONFIGS, "max.connections": 16, "metrics.max.partitions": 100 },
   });
   using wire = await WireClient.connect(broker.address);
   for (const { name, moves: watched, happen } of onOneNode) {

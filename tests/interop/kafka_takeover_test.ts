@@ -14,6 +14,7 @@ import { becomes, until } from "../harness/eventually.ts";
 import { kafkaTools } from "../harness/kafka_tools.ts";
 import { commitTransaction, type OpenTransaction, openTransaction } from "../harness/open_transaction.ts";
 import { createTopic, offsetOf, produceTo, readAll, untilLed } from "../harness/requests.ts";
+import { ACCEPT, newQueue, type Queue, RELEASE, send, ShareMember } from "../harness/share_member.ts";
 import { WireClient } from "../harness/wire.ts";
 import { fillBroker, filledOffsets, filledPartitions } from "./fill_broker.ts";
 
@@ -26,6 +27,9 @@ const configs = {
   "transaction.state.log.num.partitions": "3",
   "transaction.state.log.replication.factor": "1",
   "transaction.state.log.min.isr": "1",
+  "share.coordinator.state.topic.num.partitions": "3",
+  "share.coordinator.state.topic.replication.factor": "1",
+  "share.coordinator.state.topic.min.isr": "1",
   "log.flush.offset.checkpoint.interval.ms": "100",
   "log.flush.start.offset.checkpoint.interval.ms": "100",
 };
@@ -115,6 +119,16 @@ async function handOn(client: WireClient, open: OpenTransaction): Promise<OpenTr
   return await openTransaction(client, UNDECIDED, { transactionalId: UNDECIDED });
 }
 
+/** Each broker in turn delivers what the share group has not finished; the last of these records is accepted. */
+async function workOn(client: WireClient, queue: Queue, turn: number): Promise<void> {
+  const member = new ShareMember(client, queue, `member-${turn}`);
+  await member.join();
+  const last = 5 - turn;
+  assert.deepEqual(await member.take(), [`0-${last}#${turn}`]);
+  await member.close([[0, last - 1, RELEASE], [last, last, ACCEPT]]);
+  await member.heartbeat(-1);
+}
+
 /** A crash forgets DeleteRecords until the next checkpoint, in Kafka as in Sluice. */
 async function untilTrimmedForGood(dataDir: string): Promise<void> {
   const path = `${dataDir}/log-start-offset-checkpoint`;
@@ -156,11 +170,14 @@ for (const end of ["stop", "kill"] as const) {
       await using broker = new BrokerProcess({ dataDir, configs });
       await broker.start();
       let open: OpenTransaction | undefined;
+      let queue: Queue | undefined;
       const written = await withClient(broker.address, async (client) => {
         await createTopic(client, UNDECIDED);
         open = await openTransaction(client, UNDECIDED, { transactionalId: UNDECIDED });
         await fillBroker(client, 1);
         await fillBroker(client, 2);
+        await send(client, queue = await newQueue(client, { "share.delivery.count.limit": 10 }), 5);
+        await workOn(client, queue, 1);
         return await seenBy(client);
       });
       await untilTrimmedForGood(dataDir);
@@ -175,6 +192,7 @@ for (const end of ["stop", "kill"] as const) {
         assert.deepEqual(await seenBy(client), written);
         await assertDescribesStorage(bootstrap, dataDir);
         open = await handOn(client, open!);
+        await workOn(client, queue!, 2);
         await append(client, "from Kafka");
         return await seenBy(client);
       });
@@ -185,6 +203,7 @@ for (const end of ["stop", "kill"] as const) {
       const again = await withClient(broker.address, async (client) => {
         assert.deepEqual(await seenBy(client), added);
         await handOn(client, open!);
+        await workOn(client, queue!, 3);
         await append(client, "from Sluice again");
         return await seenBy(client);
       });

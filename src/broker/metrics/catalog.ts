@@ -4,11 +4,14 @@ import { isOpen } from "../../coordinator/transaction/transitions.ts";
 import { counter, gauge, type Metrics } from "../../metrics/catalog.ts";
 import type { PartitionTotals } from "../../metrics/partition_totals.ts";
 import type { BrokerContext } from "../context.ts";
+import type { BrokerMetrics } from "./broker_metrics.ts";
+import { shareMetrics } from "./share_catalog.ts";
 
 /** What the rows read. */
 export interface BrokerView {
   /** Null on a node that is only a controller, which reports zeros. */
   readonly broker: BrokerContext | null;
+  readonly metrics: BrokerMetrics | null;
   /** Of all partitions of the broker. */
   readonly totals: PartitionTotals;
   readonly transactions: ReturnType<typeof countTransactions>;
@@ -163,13 +166,15 @@ export const programMetrics: Metrics<BrokerView> = [
 export const brokerMetrics = [
   ...replicationMetrics,
   ...groupTotalMetrics,
+  ...shareMetrics,
   ...transactionMetrics,
   ...programMetrics,
 ];
 
 /** The view of a broker at this moment. */
-export function viewOf(broker: BrokerContext | null, totals: PartitionTotals): BrokerView {
-  return { broker, totals, transactions: countTransactions(broker) };
+export function viewOf(metrics: BrokerMetrics | null, totals: PartitionTotals): BrokerView {
+  const broker = metrics?.broker ?? null;
+  return { broker, metrics, totals, transactions: countTransactions(broker) };
 }
 
 function groupsByState({ groups }: BrokerContext): ReadonlyMap<string, number> {

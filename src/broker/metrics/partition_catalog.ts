@@ -168,8 +168,9 @@ export const groupMetrics = labelled<CoordinatedGroup>(["group"], [
     read: ({ group }) => group.epoch,
   }),
   gauge("sluice_group_lag_records", {
-    help: "The lag of a group, in records, over all partitions led by this broker.",
-    read: ({ partitions }) => partitions.reduce((sum, { lag }) => sum + Math.max(0, lag), 0),
+    help: "The lag of a consumer group, in records, over all partitions led by this broker.",
+    read: ({ group, partitions }) =>
+      group.type === "share" ? null : partitions.reduce((sum, { lag }) => sum + Math.max(0, lag), 0),
   }),
   gauge("sluice_group_max_lag_seconds", {
     help: "Age of the oldest record that a group has not consumed.",

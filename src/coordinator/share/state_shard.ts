@@ -95,6 +95,10 @@ export class StateShard {
     return this.#states.size;
   }
 
+  get states(): Iterable<Readonly<Pick<State, "key" | "startOffset" | "deliveryCompleteCount">>> {
+    return this.#states.values();
+  }
+
   /** Takes over a record of the log, which is at or after `offset`; only before "loaded". */
   replay(record: StateRecord, offset: number): void {
     this.#apply(record);

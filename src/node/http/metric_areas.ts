@@ -7,6 +7,7 @@ import {
   transactionMetrics,
 } from "../../broker/metrics/catalog.ts";
 import { groupMetrics, partitionMetrics } from "../../broker/metrics/partition_catalog.ts";
+import { shareMetrics } from "../../broker/metrics/share_catalog.ts";
 import * as catalog from "../../metrics/catalog.ts";
 import type { Metric } from "../../metrics/catalog.ts";
 
@@ -24,6 +25,7 @@ export const metricAreas: readonly (readonly [string, readonly Metric[]])[] = [
   ["Replication", replicationMetrics],
   ["Storage", catalog.storageMetrics],
   ["Groups", [groupsByState!, ...groupMetrics, ...catalog.groupPartitionMetrics, ...groupCounts]],
+  ["Share groups", shareMetrics],
   ["Transactions", transactionMetrics],
   ["Stream programs", programMetrics],
   ["Metadata quorum", catalog.quorumMetrics],

@@ -78,7 +78,7 @@ export class NodeMetrics implements MetricsSource {
   }
 
   *broker(totals: PartitionTotals): Generator<readonly [Metric, Reading]> {
-    const view = viewOf(this.#node.serving?.broker.metrics.broker ?? null, totals);
+    const view = viewOf(this.#node.serving?.broker.metrics ?? null, totals);
     for (const metric of brokerMetrics) yield [metric, metric.read(view)];
   }
 

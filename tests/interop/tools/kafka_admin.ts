@@ -28,6 +28,9 @@ const mains = {
   "kafka-producer-perf-test": "org.apache.kafka.tools.ProducerPerformance",
   "kafka-broker-api-versions": "org.apache.kafka.tools.BrokerApiVersionsCommand",
   "kafka-consumer-perf-test": "org.apache.kafka.tools.ConsumerPerformance",
+  "kafka-share-groups": "org.apache.kafka.tools.consumer.group.ShareGroupCommand",
+  "kafka-console-share-consumer": "org.apache.kafka.tools.consumer.ConsoleShareConsumer",
+  "kafka-share-consumer-perf-test": "org.apache.kafka.tools.ShareConsumerPerformance",
 } as const;
 
 export type ToolName = keyof typeof mains;
