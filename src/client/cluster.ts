@@ -36,6 +36,8 @@ export interface ClusterOptions {
   readonly bootstrap: readonly Address[];
   /** The brokers that an earlier client knew, tried when none of the others answers. */
   readonly met?: MetBrokers | null;
+  /** The broker that gets the requests which any broker can answer, as long as it is in the metadata. */
+  readonly nearestBrokerId?: number;
   readonly clientId: string;
   readonly softwareVersion: string;
   /** How to log in; null or left out where the brokers require no login. */
@@ -189,7 +191,7 @@ export class Cluster {
     request: Encodable<A["request"]>,
   ): Promise<Decoded<A["response"]>> {
     const candidates = () => {
-      const controller = this.#brokers.get(this.controllerId);
+      const controller = this.#brokers.get(this.options.nearestBrokerId ?? this.controllerId);
       return controller === undefined ? this.#candidates() : [controller, ...this.#candidates()];
     };
     return this.#sendToFirst(candidates, api, request);
@@ -257,7 +259,8 @@ export class Cluster {
     const brokers = [...this.#brokers.values()];
     const asked = brokers.splice(0, this.#turn % Math.max(1, brokers.length));
     const seen = new Set<string>();
-    return [...brokers, ...asked, ...this.options.bootstrap].filter((address) => {
+    const nearest = this.#brokers.get(this.options.nearestBrokerId ?? -1) ?? [];
+    return [nearest, brokers, asked, this.options.bootstrap].flat().filter((address) => {
       const key = keyOf(address);
       return !seen.has(key) && seen.add(key);
     });

@@ -1,11 +1,18 @@
 /** Looks up the offsets of partitions: their ends, and the first record from a time on (ListOffsets). */
 
 import type { Long } from "../core/long.ts";
+import { ErrorCode } from "../protocol/error_codes.ts";
 import { listOffsets } from "../protocol/messages/02_list_offsets.ts";
 import type { Cluster } from "./cluster.ts";
 import { BrokerError, UnreachableError } from "./errors.ts";
 import { keyOf } from "./group/topic_partitions.ts";
-import { askLeaders, partitionFinder, requestTopics, type TopicPartition } from "./leaders.ts";
+import {
+  askLeaders,
+  type LeaderCall,
+  partitionFinder,
+  requestTopics,
+  type TopicPartition,
+} from "./leaders.ts";
 
 /** Whether records of open and aborted transactions are visible (KIP-98). */
 export type Isolation = "read_uncommitted" | "read_committed";
@@ -31,9 +38,16 @@ export interface OffsetQuery {
 export function findOffsets(
   cluster: Cluster,
   places: readonly TopicPartition[],
-  { timestamp, isolation = "read_uncommitted", timeoutMs }: OffsetQuery,
+  query: OffsetQuery,
 ): Promise<number[]> {
-  return askLeaders<TopicPartition, number>(cluster, places, {
+  return askLeaders(cluster, places, offsetCall(cluster, query));
+}
+
+function offsetCall(
+  cluster: Cluster,
+  { timestamp, isolation = "read_uncommitted", timeoutMs }: OffsetQuery,
+): LeaderCall<TopicPartition, number> {
+  return {
     action: "list offsets",
     ...(timeoutMs === undefined ? {} : { timeoutMs }),
     async ask(brokerId, led) {
@@ -47,17 +61,18 @@ export function findOffsets(
         found && { errorCode: found.errorCode, result: found.offset }
       );
     },
-  });
+  };
 }
 
 /**
  * The offsets of the partitions whose leader answers, by {@link keyOf}: the available part of a broken cluster is still
- * useful.
+ * useful. The client must have the metadata of their topics.
  */
 export async function reachableOffsets(
   cluster: Cluster,
   places: readonly TopicPartition[],
   timestamp: number,
+  isolation: Isolation = "read_uncommitted",
 ): Promise<ReadonlyMap<string, number>> {
   const offsets = new Map<string, number>();
   const byLeader = Map.groupBy(
@@ -65,14 +80,21 @@ export async function reachableOffsets(
     ({ topic, partition }) => cluster.known(topic)?.partitions[partition]?.leaderId ?? -1,
   );
   byLeader.delete(-1);
-  await Promise.all([...byLeader.values()].map(async (led) => {
-    try {
-      const { connectTimeoutMs } = cluster.options;
-      const found = await findOffsets(cluster, led, { timestamp, timeoutMs: connectTimeoutMs });
-      found.forEach((offset, index) => offsets.set(keyOf(led[index]!), offset));
-    } catch (error) {
-      if (!(error instanceof UnreachableError || error instanceof BrokerError)) throw error;
-    }
-  }));
+  const call = offsetCall(cluster, { timestamp, isolation, timeoutMs: cluster.options.connectTimeoutMs });
+  // One failing partition must not hide the others of its leader.
+  const ask: typeof call.ask = async (brokerId, led) => {
+    const answers = await call.ask(brokerId, led);
+    answers.forEach((one, index) =>
+      one?.errorCode === ErrorCode.NONE && offsets.set(keyOf(led[index]!), one.result)
+    );
+    return answers;
+  };
+  await Promise.all(
+    [...byLeader.values()].map((led) =>
+      askLeaders(cluster, led, { ...call, ask }).catch((error) => {
+        if (!(error instanceof UnreachableError || error instanceof BrokerError)) throw error;
+      })
+    ),
+  );
   return offsets;
 }

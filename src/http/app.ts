@@ -31,7 +31,7 @@ export function createApp(context: HttpContext): App {
   registerMetrics(app, context);
   app.quick = registerRest(app, context);
   registerRegistry(app, context);
-  registerDashboard(app, context);
+  registerDashboard(app, context, { demo: context.demo !== null });
   app.notFound((c) => notFound(c.req.raw));
   app.onError(leaveToGate);
   return app;

@@ -7,6 +7,7 @@ import type { MetadataImage } from "../metadata/image.ts";
 import type { Clock, Random, Timers } from "../platform/platform.ts";
 import type { Past } from "./dashboard/picture.ts";
 import type { Registry } from "../registry/registry.ts";
+import type { SchemaFinder } from "../registry/schema_finder.ts";
 import type { DemoControl } from "./demo.ts";
 import type { HealthSource } from "./health/source.ts";
 import type { LiveSnapshot } from "./live.ts";
@@ -23,31 +24,43 @@ export interface NodeFacts {
   readonly startedMs: number;
 }
 
-export interface HttpContext {
-  readonly node: NodeFacts;
+interface CommonContext {
   readonly config: BrokerConfig;
   readonly clock: Clock;
   readonly timers: Timers;
   readonly random: Random;
   readonly logger: Logger;
-  /** The newest committed metadata that this node has applied. */
-  image(): MetadataImage;
   /**
-   * A client of the cluster that reaches this node's own broker through memory and all others over the network. One
-   * for all requests, made on first use; callers do not close it.
+   * A client of the cluster, which reaches a node's own broker through memory. One for all requests, made on first
+   * use; callers do not close it.
    */
   cluster(): Cluster;
-  /** The schema registry of this node, opened on first use. */
-  registry(): Promise<Registry>;
-  /** Aborts when the node starts to stop; streaming answers end then. */
+  /** Aborts when the server starts to stop; streaming answers end then. */
   readonly stopping: AbortSignal;
-  readonly metrics: MetricsSource;
-  readonly health: HealthSource;
   readonly load: HttpLoad;
-  /** The current activity of this node, for live charts. Rates need two samples, so the first one has none. */
-  live(): Promise<LiveSnapshot>;
   /** The recorded past for the dashboard's charts; empty when the node has just started. */
   past(): Past;
+}
+
+/** The context of `sluice dashboard`, for one cluster and one login. */
+export interface RemoteContext extends CommonContext {
+  readonly schemas: SchemaFinder;
+}
+
+/** REST and the dashboard run in both contexts. */
+export type ConsoleContext = HttpContext | RemoteContext;
+
+/** The context of a node. */
+export interface HttpContext extends CommonContext {
+  readonly node: NodeFacts;
+  /** The newest committed metadata that this node has applied. */
+  image(): MetadataImage;
+  /** The schema registry of this node, opened on first use. */
+  registry(): Promise<Registry>;
+  readonly metrics: MetricsSource;
+  readonly health: HealthSource;
+  /** The current activity of this node, for live charts. Rates need two samples, so the first one has none. */
+  live(): Promise<LiveSnapshot>;
   /** The failure laboratory of `sluice demo`; null on every real node. */
   readonly demo: DemoControl | null;
 }

@@ -24,7 +24,7 @@ const parts: readonly (() => Promise<unknown>)[] = [
   () => import("./rest/records/stream.ts"),
   () => import("./rest/index.ts"),
   () => import("./registry/index.ts"),
-  () => import("./dashboard/survey/survey.ts"),
+  () => import("./dashboard/sampling/sampler.ts"),
   () => import("./dashboard/index.ts"),
 ];
 

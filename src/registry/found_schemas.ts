@@ -17,6 +17,8 @@ export interface FoundSchema {
   readonly schema: FencedSchema;
   /** The subjects that have it. */
   subjects(): readonly string[];
+  /** Their versions; missing when the finder does not know them. */
+  versions?(): readonly { readonly subject: string; readonly version: number }[];
 }
 
 /** The keys or the values of a topic. */

@@ -61,7 +61,7 @@ Deno.test("http login: users do what their ACLs allow", async () => {
   assert.equal(page.status, 403);
   assert.match(
     await page.text(),
-    /action="\.\/logout".*User:bob may not DESCRIBE the cluster and DESCRIBE all topics/s,
+    /action="\.\/logout".*User:bob may not DESCRIBE the cluster/s,
   );
   const bootstrap = bootstrapOf(shared.address);
   const added = await runCommand(["acl", "add", "bob", "read,write", "topic:ord*", "--bootstrap", bootstrap]);

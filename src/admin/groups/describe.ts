@@ -2,7 +2,8 @@
 
 import { BrokerError } from "../../client/errors.ts";
 import { DEAD, GroupAdmin, listGroups as groupsOf } from "../../client/group/group_admin.ts";
-import { lagOf, totalLag } from "../../client/group/lag.ts";
+import { lagOf } from "../../client/group/lag.ts";
+import { totalLag } from "../../core/lag.ts";
 import { ErrorCode } from "../../protocol/error_codes.ts";
 import { ClusterRight, GroupRight, TopicRight } from "../../security/acl/rights.ts";
 import { groupId, partitionIndex } from "../fields.ts";
@@ -120,7 +121,7 @@ export const describeGroup = operation({
     const { members, ...facts } = description;
     return {
       ...facts,
-      lag: totalLag(partitions),
+      lag: totalLag(partitions.map(({ lag }) => lag)) ?? 0,
       members: members.map(({ assigned, ...one }) => ({
         ...one,
         assigned: assigned &&

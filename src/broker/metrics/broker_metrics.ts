@@ -2,6 +2,7 @@
  * The metrics of a broker, as plain values that are created on request. Nothing here runs while requests are served.
  */
 
+import { lagAt } from "../../core/lag.ts";
 import type { GroupSummary } from "../../coordinator/group/group_shard.ts";
 import type { ProducerEntry } from "../../log/producers/producer_entry.ts";
 import type { BrokerContext } from "../context.ts";
@@ -19,6 +20,7 @@ const PARTITIONS_AT_ONCE = 32;
 
 /** The end offset of a partition without a replica here, from its leader. */
 export interface RemoteEnd {
+  readonly startOffset: number;
   readonly highWatermark: number;
   /** Since when the record at `offset` can be read, in Unix milliseconds; null when not known. */
   readableSince(offset: number): number | null;
@@ -112,14 +114,15 @@ export class BrokerMetrics {
   #lag(topic: string, index: number, committed: number, nowMs: number): { lag: number; lagSeconds: number } {
     const partition = this.broker.replicas.find(topic, index);
     const remote = partition === undefined ? this.remoteEnd(topic, index) : undefined;
-    const end = (partition ?? remote)?.highWatermark;
-    if (end === undefined) return { lag: -1, lagSeconds: -1 };
-    if (committed >= end) return { lag: 0, lagSeconds: 0 };
-    const from = Math.max(committed, partition?.startOffset ?? 0);
+    const bounds = partition ?? remote;
+    if (bounds === undefined) return { lag: -1, lagSeconds: -1 };
+    const lag = lagAt(committed, bounds.startOffset, bounds.highWatermark);
+    if (lag === 0) return { lag, lagSeconds: 0 };
+    const from = bounds.highWatermark - lag;
     const sinceMs = partition === undefined
       ? remote!.readableSince(from)
       : this.#history.readableSince(partition, from) ?? timestampBefore(partition.log, from);
-    return { lag: end - from, lagSeconds: sinceMs === null ? -1 : Math.max(0, nowMs - sinceMs) / 1000 };
+    return { lag, lagSeconds: sinceMs === null ? -1 : Math.max(0, nowMs - sinceMs) / 1000 };
   }
 
   /** The age of the transaction that holds back committed reads; 0 without one. */

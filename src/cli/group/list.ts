@@ -2,6 +2,7 @@
 
 import { listGroups } from "../../client/group/group_admin.ts";
 import { lagsOf } from "../../client/group/lag.ts";
+import { totalLag } from "../../core/lag.ts";
 import { defineCommand } from "../command.ts";
 import { resultFlags, withCluster } from "../connect.ts";
 import { choice, message, multiple, option } from "../options.ts";
@@ -32,8 +33,8 @@ export const listCommand = defineCommand({
   async run(options, context) {
     const groups = await withCluster(options, context, async (cluster) => {
       const found = await listGroups(cluster, options);
-      const lags = await lagsOf(cluster, found.map(({ groupId }) => groupId));
-      return found.map((group, index) => ({ ...group, lag: lags[index]! }));
+      const lags = await lagsOf(cluster, found);
+      return found.map((group, index) => ({ ...group, lag: totalLag(lags[index]!.map(({ lag }) => lag)) }));
     });
     await printResult(context, groups, {
       GROUP: (one) => one.groupId,

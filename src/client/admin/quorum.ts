@@ -59,7 +59,7 @@ type DescribedQuorum = Decoded<typeof describeQuorumApi.response>["topics"][numb
 type QuorumNodes = Decoded<typeof describeQuorumApi.response>["nodes"];
 
 /** What the leader answered, in the terms of {@link describeQuorum}. */
-export function quorumOf(partition: DescribedQuorum, nodes: QuorumNodes): QuorumDescription {
+function quorumOf(partition: DescribedQuorum, nodes: QuorumNodes): QuorumDescription {
   const { leaderId, leaderEpoch, highWatermark, currentVoters, observers } = partition;
   const endOffset = currentVoters.find((one) => one.replicaId === leaderId)?.logEndOffset ?? highWatermark;
   const endpoints = new Map((nodes ?? []).map(({ nodeId, listeners }) => [nodeId, listeners[0] ?? null]));

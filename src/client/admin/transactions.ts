@@ -155,7 +155,7 @@ function nameOfOpen(
 }
 
 /** The open transactions in the partitions that have a leader. */
-async function openIn(
+export async function openIn(
   cluster: Cluster,
   places: readonly (TopicPartition & { readonly leaderId: number })[],
 ): Promise<HangingTransaction[]> {

@@ -132,22 +132,11 @@ export class GroupAdmin {
     if (errorCode !== ErrorCode.NONE && errorCode !== ErrorCode.GROUP_ID_NOT_FOUND) {
       throw new BrokerError(`describe group "${this.#groupId}"`, errorCode, errorMessage);
     }
-    const { groupId, groupState, protocolType, protocolData, members } = group;
-    const isMissing = errorCode === ErrorCode.GROUP_ID_NOT_FOUND || groupState === DEAD;
+    const isMissing = errorCode === ErrorCode.GROUP_ID_NOT_FOUND || group.groupState === DEAD;
     // This request does not know groups whose partitions the broker assigns.
     const consumerGroup = isMissing ? await this.#describeConsumerGroup() : null;
     if (consumerGroup !== null) return consumerGroup;
-    return {
-      groupId,
-      state: isMissing ? DEAD : groupState,
-      protocolType,
-      protocol: protocolData,
-      coordinator: this.#coordinator.nodeId,
-      members: members.map((member) => memberOf(member, protocolType)),
-      topology: protocolType === CONSUMER_PROTOCOL
-        ? topologyIn(members.map(({ memberAssignment }) => memberAssignment))
-        : null,
-    };
+    return { ...classicGroupOf(group, this.#coordinator.nodeId), ...isMissing && { state: DEAD } };
   }
 
   /** Null when there is no group of the consumer protocol under this id, or the broker does not know the protocol. */
@@ -161,28 +150,12 @@ export class GroupAdmin {
       if (error instanceof NotServedError) return null;
       throw error;
     }
-    const { errorCode, groupId, groupState, assignorName, members } = group;
+    const { errorCode, groupId } = group;
     if (errorCode === ErrorCode.GROUP_ID_NOT_FOUND || errorCode === ErrorCode.UNSUPPORTED_VERSION) {
       return null;
     }
     mustSucceed(`describe group "${groupId}"`, group);
-    return {
-      groupId,
-      state: groupState,
-      protocolType: CONSUMER_PROTOCOL,
-      protocol: assignorName,
-      coordinator: this.#coordinator.nodeId,
-      members: members.map(({ memberId, instanceId, clientId, clientHost, assignment }) => ({
-        memberId,
-        groupInstanceId: instanceId,
-        clientId,
-        host: clientHost.replace(/^\//, ""),
-        assigned: new Map(
-          assignment.topicPartitions.map(({ topicName, partitions }) => [topicName, partitions]),
-        ),
-      })),
-      topology: null,
-    };
+    return consumerGroupOf(group, this.#coordinator.nodeId);
   }
 
   /** All committed offsets of the group. */
@@ -207,6 +180,81 @@ export class GroupAdmin {
     const { errorCode = ErrorCode.UNKNOWN_SERVER_ERROR, errorMessage = null } = results[0] ?? {};
     return { name: this.#groupId, errorCode, errorMessage };
   }
+}
+
+/**
+ * Describes listed groups with two requests for each broker at most, by their ids. Groups are missing when their
+ * coordinator refuses them or does not respond.
+ */
+export async function describeGroups(
+  cluster: Cluster,
+  groups: readonly GroupListing[],
+): Promise<Map<string, GroupDescription>> {
+  const batches = Map.groupBy(groups, ({ coordinator, type }) => `${coordinator} ${type === "consumer"}`);
+  const described = await Promise.all([...batches.values()].map(async (batch) => {
+    const { coordinator, type } = batch[0]!;
+    const groupIds = batch.map(({ groupId }) => groupId);
+    const isFound = ({ errorCode }: { readonly errorCode: number }) => errorCode === ErrorCode.NONE;
+    try {
+      if (type === "consumer") {
+        const { groups } = await cluster.send(coordinator, consumerGroupDescribe, {
+          groupIds,
+          includeAuthorizedOperations: false,
+        });
+        return groups.filter(isFound).map((group) => consumerGroupOf(group, coordinator));
+      }
+      const { groups } = await cluster.send(coordinator, describeGroupsApi, { groups: groupIds });
+      return groups.filter(isFound).map((group) => classicGroupOf(group, coordinator));
+    } catch (error) {
+      if (isConnectionError(error)) return [];
+      throw error;
+    }
+  }));
+  return new Map(described.flat().map((group) => [group.groupId, group]));
+}
+
+function classicGroupOf(
+  { groupId, groupState, protocolType, protocolData, members }: Decoded<
+    typeof describeGroupsApi.response
+  >["groups"][number],
+  coordinator: number,
+): GroupDescription {
+  return {
+    groupId,
+    state: groupState,
+    protocolType,
+    protocol: protocolData,
+    coordinator,
+    members: members.map((member) => memberOf(member, protocolType)),
+    topology: protocolType === CONSUMER_PROTOCOL
+      ? topologyIn(members.map(({ memberAssignment }) => memberAssignment))
+      : null,
+  };
+}
+
+function consumerGroupOf(
+  { groupId, groupState, assignorName, members }: Decoded<
+    typeof consumerGroupDescribe.response
+  >["groups"][number],
+  coordinator: number,
+): GroupDescription {
+  return {
+    groupId,
+    state: groupState,
+    protocolType: CONSUMER_PROTOCOL,
+    protocol: assignorName,
+    coordinator,
+    members: members.map(({ memberId, instanceId, clientId, clientHost, assignment }) => ({
+      memberId,
+      groupInstanceId: instanceId,
+      clientId,
+      host: clientHost.replace(/^\//, ""),
+      assigned: new Map(
+        assignment.topicPartitions.map(({ topicName, partitions }) => [topicName, partitions]),
+      ),
+    })),
+    topology: null,
+  };
 }
 
 function memberOf(

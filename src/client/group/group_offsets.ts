@@ -1,9 +1,10 @@
 /** Reads and commits the offsets of a group at its coordinator. KIP-98, KIP-211, KIP-447. */
 
 import type { Long } from "../../core/long.ts";
-import { ErrorCode } from "../../protocol/error_codes.ts";
+import { ErrorCode, errorInfo } from "../../protocol/error_codes.ts";
 import { offsetCommit } from "../../protocol/messages/08_offset_commit.ts";
 import { offsetFetch } from "../../protocol/messages/09_offset_fetch.ts";
+import type { Decoded } from "../../protocol/schema.ts";
 import type { Cluster } from "../cluster.ts";
 import { Retries } from "../../platform/retries.ts";
 import { BrokerError, mustSucceed } from "../errors.ts";
@@ -125,7 +126,38 @@ async function fetchOnce(
   // Up to version 7 there is a single group and no list.
   const group = response.groups?.[0] ?? { ...response, topics: response.topics ?? [] };
   mustSucceed(`fetch the committed offsets of group "${groupId}"`, group);
-  return group.topics.flatMap(({ name, partitions }) =>
+  return offsetsIn(group.topics);
+}
+
+/**
+ * The committed offsets of several groups of one coordinator, in one request (KIP-709). The map lacks the groups that
+ * need {@link fetchOffsets}: after a temporary error, or on an older broker. A refused group has no offsets.
+ */
+export async function fetchOffsetsOfGroups(
+  cluster: Cluster,
+  coordinator: number,
+  groupIds: readonly string[],
+): Promise<Map<string, CommittedOffset[]>> {
+  const request = {
+    groupId: "",
+    topics: null,
+    groups: groupIds.map((groupId) => ({ groupId, topics: null })),
+  };
+  const { groups = [] } = await cluster.send(coordinator, offsetFetch, request, { version: FETCH_VERSION });
+  return new Map(
+    groups.filter(({ errorCode }) => !errorInfo(errorCode).retriable).map(({ groupId, topics }) => [
+      groupId,
+      offsetsIn(topics).filter(({ errorCode, offset }) => errorCode === ErrorCode.NONE && offset >= 0),
+    ]),
+  );
+}
+
+function offsetsIn(
+  topics:
+    | Decoded<typeof offsetFetch.response>["groups"][number]["topics"]
+    | Decoded<typeof offsetFetch.response>["topics"],
+): (CommittedOffset & CommitResult)[] {
+  return topics.flatMap(({ name, partitions }) =>
     partitions.map((one) => ({
       topic: name,
       partition: one.partitionIndex,

@@ -1,14 +1,15 @@
 /** The lag of a group: how far it is behind the ends of its partitions. */
 
+import { lagAt } from "../../core/lag.ts";
 import type { Long } from "../../core/long.ts";
 import { runSteps } from "../../core/runner.ts";
 import { mapSteps } from "../../core/steps.ts";
 import type { Cluster } from "../cluster.ts";
-import { BrokerError, UnreachableError } from "../errors.ts";
+import { BrokerError, isConnectionError, UnreachableError } from "../errors.ts";
 import { comparePlaces, type TopicPartition } from "../leaders.ts";
 import { EARLIEST, LATEST, reachableOffsets } from "../offsets.ts";
-import type { CommittedOffset } from "./group_offsets.ts";
-import { GroupAdmin, type GroupDescription } from "./group_admin.ts";
+import { type CommittedOffset, fetchOffsetsOfGroups } from "./group_offsets.ts";
+import { GroupAdmin, type GroupDescription, type GroupListing } from "./group_admin.ts";
 import { flatten, keyOf } from "./topic_partitions.ts";
 
 /** A partition with a committed offset, or that a member reads. */
@@ -49,7 +50,7 @@ export async function lagOf(
         partition,
         committedOffset,
         endOffset: found?.end ?? null,
-        lag: lagAt(committedOffset, found),
+        lag: knownLag(committedOffset, found),
         metadata,
         memberId: readers.get(key)?.memberId ?? null,
       };
@@ -58,17 +59,35 @@ export async function lagOf(
   );
 }
 
-/**
- * The total lag of each group, in the order of `groupIds`: null where it has no committed offset, or no end is known.
- */
-export async function lagsOf(cluster: Cluster, groupIds: readonly string[]): Promise<(number | null)[]> {
-  const committed = await Promise.all(groupIds.map((groupId) => committedOrNothing(cluster, groupId)));
-  const places = new Map(committed.flat().map((one) => [keyOf(one), one]));
+/** A committed offset with the end of its partition and the lag; both are null when the end is unknown. */
+export type CommittedLag = CommittedOffset & Pick<PartitionLag, "endOffset" | "lag">;
+
+/** The committed offsets of many groups with their lags, in the order of `groups`: a few requests for each broker. */
+export async function lagsOf(cluster: Cluster, groups: readonly GroupListing[]): Promise<CommittedLag[][]> {
+  const committed = new Map<string, CommittedOffset[]>();
+  await Promise.all(
+    [...Map.groupBy(groups, ({ coordinator }) => coordinator)].map(async ([broker, listed]) => {
+      const found = await fetchOffsetsOfGroups(cluster, broker, listed.map(({ groupId }) => groupId)).catch(
+        (error) => {
+          if (isConnectionError(error)) return null;
+          throw error;
+        },
+      );
+      if (found === null) return;
+      await Promise.all(listed.map(async ({ groupId }) => {
+        committed.set(groupId, found.get(groupId) ?? await committedOrNothing(cluster, groupId));
+      }));
+    }),
+  );
+  const places = new Map([...committed.values()].flat().map((one) => [keyOf(one), one]));
+  // The ends come after the commits, so that no commit is ahead of them.
   const boundsAt = await boundsOf(cluster, [...places.values()]);
-  return committed.map((positions) => {
-    const lags = positions.map((one) => lagAt(one.offset, boundsAt(one))).filter((lag) => lag !== null);
-    return lags.length === 0 ? null : lags.reduce((sum, lag) => sum + lag, 0);
-  });
+  return groups.map(({ groupId }) =>
+    (committed.get(groupId) ?? []).map((one) => {
+      const bounds = boundsAt(one);
+      return { ...one, endOffset: bounds?.end ?? null, lag: knownLag(one.offset, bounds) };
+    })
+  );
 }
 
 /** The group may be deleted by now, or the user may lack the permission to see its offsets. */
@@ -86,10 +105,9 @@ interface Bounds {
   readonly end: number;
 }
 
-/** An offset beyond the end belongs to records that a crash has lost; deleted records can no longer be read. */
-function lagAt(committedOffset: Long | null, bounds: Bounds | undefined): number | null {
+function knownLag(committedOffset: Long | null, bounds: Bounds | undefined): number | null {
   if (committedOffset === null || bounds === undefined) return null;
-  return Math.max(0, bounds.end - Math.max(Number(committedOffset), bounds.start));
+  return lagAt(Number(committedOffset), bounds.start, bounds.end);
 }
 
 /** Finds the start and end of the partitions that exist and whose leader answers. */
@@ -108,9 +126,4 @@ async function boundsOf(
     const end = ends.get(keyOf(place));
     return start === undefined || end === undefined ? undefined : { start, end };
   };
-}
-
-/** The sum of the known lags. */
-export function totalLag(partitions: readonly PartitionLag[]): number {
-  return partitions.reduce((sum, { lag }) => sum + (lag ?? 0), 0);
 }

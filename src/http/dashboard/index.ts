@@ -3,20 +3,20 @@
 import { promisify } from "node:util";
 import { gzip } from "node:zlib";
 import { manualPages, pageNamed, readPage } from "../../manual/pages.ts";
-import { GroupRight } from "../../security/acl/rights.ts";
 import type { App } from "../app.ts";
-import type { HttpContext } from "../context.ts";
+import type { ConsoleContext } from "../context.ts";
 import { jsonAnswer } from "../json.ts";
 import { assetResponse, pageResponse } from "./assets.ts";
 import { anybody, type Sender } from "../sender.ts";
 import { Problem } from "../rest/problem.ts";
 import type { Session } from "./picture.ts";
+import { seriesFilter } from "./sight.ts";
 import { Watch } from "./watch.ts";
 
 /** Registers the pages of the dashboard. */
-export function registerDashboard(app: App, context: HttpContext): void {
+export function registerDashboard(app: App, context: ConsoleContext, session: Session): void {
   const watch = new Watch(context);
-  registerAssets(app, { demo: context.demo !== null });
+  registerAssets(app, session);
   app.get("/dashboard/history", ({ req, env }) => historyResponse(req.raw, context, env.sender));
   app.get("/dashboard/events", ({ env }) => {
     const events = watch.open(env.sender);
@@ -34,13 +34,12 @@ const compress = promisify(gzip);
 /** The last hour; compressed, because it is mostly digits. */
 async function historyResponse(
   { headers }: Request,
-  { past, load }: HttpContext,
+  { past, load }: ConsoleContext,
   sender: Sender = anybody,
 ): Promise<Response> {
   const { times, series } = past();
-  const seen = Object.entries(series).filter(([name]) =>
-    groupsIn(name).every((group) => sender.has(GroupRight.DESCRIBE, group))
-  );
+  const isVisible = seriesFilter(sender, Object.keys(series));
+  const seen = Object.entries(series).filter(([name]) => isVisible(name));
   const rounded = (_name: string, value: unknown) => typeof value === "number" ? shortened(value) : value;
   const text = `${JSON.stringify({ times, series: Object.fromEntries(seen) }, rounded)}\n`;
   const said = { "content-type": "application/json", "cache-control": "no-store" };
@@ -48,14 +47,6 @@ async function historyResponse(
   return new Response(new Uint8Array(await compress(text)), {
     headers: { ...said, "content-encoding": "gzip" },
   });
-}
-
-/** The groups that a series may be of: `lag:GROUP`, `out:GROUP` or `out:TOPIC>GROUP`. */
-function groupsIn(series: string): string[] {
-  const name = /^(?:lag|out):(.+)$/s.exec(series)?.[1];
-  if (name === undefined) return [];
-  const at = name.indexOf(">");
-  return at < 0 ? [name] : [name, name.slice(at + 1)];
 }
 
 /** Keeps offsets and times exact, and rounds rates to visible precision. */

@@ -4,6 +4,9 @@
  * with the same `version`, so that names are not sent every second.
  */
 
+import type { OpenTransaction } from "../../admin/open_transactions.ts";
+import type { RemoteStorageState } from "../../client/admin/cluster.ts";
+import type { QuorumDescription } from "../../client/admin/quorum.ts";
 import type { LiveSnapshot } from "../live.ts";
 
 /** A broker by the newest metadata. */
@@ -36,12 +39,14 @@ export interface Layout {
   /** Rises with every change. */
   readonly version: number;
   readonly clusterId: string;
-  /** The node that serves the page. */
+  /** The node that serves the page; -1 for `sluice dashboard`. */
   readonly nodeId: number;
   readonly software: string;
   readonly brokers: readonly BrokerLayout[];
   /** By name. */
   readonly topics: readonly TopicLayout[];
+  /** The number of topics that are left out, because the cluster has too many partitions. */
+  readonly omittedTopics?: number;
 }
 
 /** First offset and high watermark of each partition of a topic; -1 when the leader does not answer. */
@@ -57,6 +62,9 @@ export interface MemberPicture {
   readonly assigned: readonly { readonly topic: string; readonly partitions: readonly number[] }[];
 }
 
+/** A pulse has at most this many groups, the first by name. */
+export const MAX_GROUPS = 2_000;
+
 export interface GroupPicture {
   readonly groupId: string;
   /** As Kafka names it: Empty, Stable, ... */
@@ -71,24 +79,12 @@ export interface GroupPicture {
     readonly partition: number;
     readonly offset: number;
   }[];
+  /** The end offset and the lag for each entry of `committed`; null when the leader does not respond. */
+  readonly ends: readonly (number | null)[];
+  readonly lags: readonly (number | null)[];
 }
 
-export interface QuorumReplicaPicture {
-  readonly id: number;
-  readonly isVoter: boolean;
-  readonly logEndOffset: number;
-  readonly lag: number;
-  /** In Unix milliseconds; -1 when that never was. */
-  readonly lastFetchMs: number;
-  readonly lastCaughtUpMs: number;
-}
-
-export interface QuorumPicture {
-  readonly leaderId: number;
-  readonly leaderEpoch: number;
-  readonly highWatermark: number;
-  readonly replicas: readonly QuorumReplicaPicture[];
-}
+export type QuorumPicture = QuorumDescription;
 
 /** A replica on a broker's disk. */
 export interface ReplicaPicture {
@@ -102,14 +98,8 @@ export interface ReplicaPicture {
   readonly remote?: RemotePicture;
 }
 
-/** A partition in remote storage. */
-export interface RemotePicture {
-  readonly sizeBytes: number;
-  /** Closed segments that are not copied yet. */
-  readonly copyLagBytes: number;
-  /** Why it fails; empty when it does not. */
-  readonly failure: string;
-}
+/** A partition in remote storage; `failure` is empty when the store works. */
+export type RemotePicture = RemoteStorageState & { readonly failure: string };
 
 export interface DiskPicture {
   readonly broker: number;
@@ -124,27 +114,7 @@ export interface StoragePicture {
   readonly replicas: readonly ReplicaPicture[];
 }
 
-/** A partition in which consumers with read_committed wait for a transaction. */
-export interface BlockedPartition {
-  readonly topic: string;
-  readonly partition: number;
-  /** The last stable offset: where those reads end for now. */
-  readonly offset: number;
-  /** Records between there and the high watermark. */
-  readonly waiting: number;
-}
-
-/** A transaction that is open for long. */
-export interface TransactionPicture {
-  /** Null for a hanging transaction, which no coordinator knows and ends. */
-  readonly transactionalId: string | null;
-  readonly producerId: number;
-  /** In Unix milliseconds; for a transaction without a coordinator, the time of its producer's last write. */
-  readonly startMs: number;
-  /** When its coordinator aborts it, after its start; -1 for never. */
-  readonly timeoutMs: number;
-  readonly holds: readonly BlockedPartition[];
-}
+export type TransactionPicture = OpenTransaction;
 
 /** The data of the node that serves the page. */
 export type LocalPicture = Pick<
@@ -157,7 +127,7 @@ export interface Pulse {
   readonly atMs: number;
   /** Of the layout that the offsets are in the order of. */
   readonly version: number;
-  /** Up to where the node that serves the page has applied the metadata log. */
+  /** Up to where the node that serves the page has applied the metadata log; -1 for `sluice dashboard`. */
   readonly metadataOffset: number;
   /** By topic; null before the leaders have answered. */
   readonly offsets: readonly TopicOffsets[] | null;
@@ -167,6 +137,8 @@ export interface Pulse {
   readonly groups: readonly GroupPicture[] | null;
   /** Null while no quorum answers. */
   readonly quorum: QuorumPicture | null;
+  /** Set when the user may not describe the quorum, or the cluster has none. */
+  readonly isQuorumHidden?: true;
   /** Null when it has not changed since the last pulse. */
   readonly storage: StoragePicture | null;
   readonly local: LocalPicture | null;
@@ -186,4 +158,13 @@ export interface Past {
 export interface Session {
   /** Whether there is a failure laboratory, as with `sluice demo`. */
   readonly demo: boolean;
+  /** Only with `sluice dashboard`. */
+  readonly remote?: {
+    readonly isReadOnly: boolean;
+    /** The name of this cluster, and the addresses of all, relative to the page. */
+    readonly cluster: string;
+    readonly clusters: readonly { readonly name: string; readonly href: string }[];
+    /** Null without a login. */
+    readonly user: string | null;
+  };
 }

@@ -5,11 +5,11 @@
 
 import { messageOf } from "../../core/errors.ts";
 import { encodeUtf8 } from "../../core/utf8.ts";
-import { GroupRight, TransactionRight } from "../../security/acl/rights.ts";
-import type { HttpContext } from "../context.ts";
+import type { ConsoleContext } from "../context.ts";
 import { anybody, type Sender } from "../sender.ts";
-import type { Layout, Pulse } from "./picture.ts";
-import { Survey } from "./survey/survey.ts";
+import type { Pulse } from "./picture.ts";
+import { Sampler } from "./sampling/sampler.ts";
+import { Sight } from "./sight.ts";
 
 /** More pages at the same time are refused. */
 const MAX_WATCHERS = 64;
@@ -27,16 +27,16 @@ type Sink = ReadableStreamDefaultController<Uint8Array<ArrayBuffer>>;
 interface Watcher {
   readonly sender: Sender;
   readonly sink: Sink;
-  /** The version of the layout that it has; 0 when it needs everything, because it is new or missed something. */
-  version: number;
+  /** Identifies the layout that it has; empty when it needs everything, because it is new or missed an event. */
+  layoutKey: string;
 }
 
 export class Watch {
-  readonly #context: HttpContext;
+  readonly #context: ConsoleContext;
   readonly #watchers = new Set<Watcher>();
   #isRunning = false;
 
-  constructor(context: HttpContext) {
+  constructor(context: ConsoleContext) {
     this.#context = context;
   }
 
@@ -46,7 +46,7 @@ export class Watch {
     let watcher: Watcher;
     return new ReadableStream<Uint8Array<ArrayBuffer>>({
       start: (sink) => {
-        watcher = { sender, sink, version: 0 };
+        watcher = { sender, sink, layoutKey: "" };
         this.#watchers.add(watcher);
         this.#begin();
       },
@@ -69,12 +69,18 @@ export class Watch {
 
   async #run(): Promise<void> {
     const { clock } = this.#context;
-    const survey = new Survey(this.#context);
-    while (this.#watchers.size > 0 && !this.#context.stopping?.aborted) {
-      const startMs = clock.monotonicMs();
-      const { pulse } = await survey.sample();
-      this.#tell(survey, pulse);
-      await this.#rest(Math.max(PERIOD_MS / 4, PERIOD_MS - (clock.monotonicMs() - startMs)));
+    const sampler = new Sampler(this.#context);
+    try {
+      while (this.#watchers.size > 0 && !this.#context.stopping?.aborted) {
+        const startMs = clock.monotonicMs();
+        await sampler.sample().then(
+          ({ pulse }) => this.#tell(sampler, pulse),
+          (error) => this.#tellFailure(error),
+        );
+        await this.#rest(Math.max(PERIOD_MS / 4, PERIOD_MS - (clock.monotonicMs() - startMs)));
+      }
+    } finally {
+      sampler.close();
     }
     this.#isRunning = false;
     if (this.#context.stopping?.aborted) return this.#end();
@@ -100,37 +106,34 @@ export class Watch {
     this.#watchers.clear();
   }
 
-  #tell(survey: Survey, pulse: Pulse): void {
-    const layout = survey.layout as Layout;
-    let layoutBytes: Uint8Array<ArrayBuffer> | null = null;
-    const whole = { ...pulse, ...survey.known };
-    const bytesOf = new Map<Pulse, Uint8Array<ArrayBuffer>>();
+  /** A remote cluster is unreachable, or refuses the login. */
+  #tellFailure(error: unknown): void {
+    const bytes = eventBytes("problem", { detail: messageOf(error) });
+    for (const { sink } of this.#watchers) if ((sink.desiredSize ?? 0) > 0) sink.enqueue(bytes);
+  }
+
+  #tell(sampler: Sampler, pulse: Pulse): void {
+    const whole = { ...pulse, ...sampler.known };
+    // Most users see everything, and share the bytes.
+    const encoded = new Map<object, Uint8Array<ArrayBuffer>>();
+    const send = ({ sink }: Watcher, name: string, data: object) => {
+      if (!encoded.has(data)) encoded.set(data, eventBytes(name, data));
+      sink.enqueue(encoded.get(data)!);
+    };
     for (const watcher of this.#watchers) {
       if ((watcher.sink.desiredSize ?? 0) <= 0) {
-        watcher.version = 0;
+        watcher.layoutKey = "";
         continue;
       }
-      const isFirst = watcher.version === 0;
-      if (watcher.version !== layout.version) {
-        watcher.sink.enqueue(layoutBytes ??= eventBytes("layout", layout));
-        watcher.version = layout.version;
-      }
-      const seen = seenBy(watcher.sender, isFirst ? whole : pulse);
-      let bytes = bytesOf.get(seen);
-      if (bytes === undefined) bytesOf.set(seen, bytes = eventBytes("pulse", seen));
-      watcher.sink.enqueue(bytes);
+      const sight = new Sight(watcher.sender, sampler.layout!);
+      const isNew = watcher.layoutKey !== sight.key;
+      if (isNew) send(watcher, "layout", sight.layout);
+      send(
+        watcher,
+        "pulse",
+        sight.pulse(watcher.layoutKey === "" || (isNew && !sight.isWhole) ? whole : pulse),
+      );
+      watcher.layoutKey = sight.key;
     }
   }
-}
-
-/** The part of a pulse that a user may see: usually the whole pulse, which all pages share. */
-export function seenBy(sender: Sender, pulse: Pulse): Pulse {
-  const groups = pulse.groups?.filter(({ groupId }) => sender.has(GroupRight.DESCRIBE, groupId)) ?? null;
-  const transactions =
-    pulse.transactions?.filter(({ transactionalId }) =>
-      transactionalId === null || sender.has(TransactionRight.DESCRIBE, transactionalId)
-    ) ?? null;
-  const isWhole = groups?.length === pulse.groups?.length &&
-    transactions?.length === pulse.transactions?.length;
-  return isWhole ? pulse : { ...pulse, groups, transactions };
 }

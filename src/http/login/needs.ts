@@ -10,13 +10,18 @@ import { matchRoute } from "../rest/routes.ts";
 export interface Need {
   readonly right: Right;
   readonly name: string | null;
+  /** Whether DESCRIBE on any one topic is enough instead. */
+  readonly orAnyTopic?: true;
 }
 
 const ALL: readonly Right[] = [ClusterRight.DESCRIBE, TopicRight.DESCRIBE];
 const UNKNOWN: readonly Need[] = [{ right: ClusterRight.ALTER, name: null }];
 
+/** The dashboard shows each user their part of the cluster. */
+const DASHBOARD = ["/", "/dashboard/events", "/dashboard/history"];
+const SOME_SIGHT: readonly Need[] = [{ right: ClusterRight.DESCRIBE, name: null, orAnyTopic: true }];
+
 const pages: readonly (readonly [string, readonly Right[]])[] = [
-  ["/", ALL],
   ["/assets/{file}", []],
   ["/openapi.json", []],
   ["/dashboard/session", []],
@@ -24,8 +29,6 @@ const pages: readonly (readonly [string, readonly Right[]])[] = [
   ["/dashboard/manual/{page}", []],
   ["/health", []],
   ["/health/{part}", []],
-  ["/dashboard/events", ALL],
-  ["/dashboard/history", ALL],
   ["/metrics", ALL],
   ["/live", ALL],
 ];
@@ -43,6 +46,7 @@ const NAMED_BY: Readonly<Record<number, string>> = {
 export function needsOf(method: string, pathname: string): readonly Need[] {
   // The schema registry checks permissions on topics itself, because its paths name subjects.
   if (isRegistryPath(pathname)) return [];
+  if (DASHBOARD.includes(pathname) && (method === "GET" || method === "HEAD")) return SOME_SIGHT;
   const { entry, params } = matchRoute(method, pathname) ?? matchPage(method, pathname) ?? {};
   if (!entry) return UNKNOWN;
   return entry.needs.map((right) => ({ right, name: params?.[NAMED_BY[right.resourceType] ?? ""] ?? null }));

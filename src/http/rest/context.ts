@@ -4,14 +4,14 @@ import { uuidFromRandom } from "../../core/uuid.ts";
 import { type ClusterOverview, describeOverview } from "../../client/admin/overview.ts";
 import { Cluster } from "../../client/cluster.ts";
 import type { ReadableRecords } from "../../registry/readable_records.ts";
-import type { HttpContext } from "../context.ts";
+import type { ConsoleContext } from "../context.ts";
 import type { Sender } from "../sender.ts";
 import { Problem } from "./problem.ts";
 import { BodyReader } from "./body.ts";
 import { Seats } from "./groups/seats.ts";
 import { Limiter } from "./limiter.ts";
 import { Producers } from "./records/producers.ts";
-import { type KnownSchema, readableRecords, RecordView, type ViewChoice } from "./records/record_view.ts";
+import { readableRecords, RecordView, type ViewChoice } from "./records/record_view.ts";
 import { TransactionalIds } from "./records/transactional_ids.ts";
 
 /** How many requests may follow a topic, wait for records or a rebalance, or ask the controller, at the same time. */
@@ -28,14 +28,14 @@ const CONNECT_TIMEOUT_MS = 3_000;
 const REQUEST_TIMEOUT_MS = 15_000;
 
 export class RestContext {
-  readonly http: HttpContext;
+  readonly http: ConsoleContext;
   readonly streams: Limiter;
   readonly waiting: Limiter;
   readonly controlling: Limiter;
   readonly producers: Producers;
   readonly transactionalIds: TransactionalIds;
   readonly bodies: BodyReader;
-  readonly #readable: ReadableRecords<KnownSchema>;
+  readonly #readable: ReadableRecords;
   readonly seats = new Seats();
   /** Idle clients for requests that need an exclusive one. */
   readonly #idle: Cluster[] = [];
@@ -46,7 +46,7 @@ export class RestContext {
   #grouping: Cluster | null = null;
   #looking: Promise<ClusterOverview> | null = null;
 
-  constructor(http: HttpContext) {
+  constructor(http: ConsoleContext) {
     this.http = http;
     this.#readable = readableRecords(http);
     this.streams = new Limiter(MAX_STREAMS, "streams");

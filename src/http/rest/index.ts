@@ -2,7 +2,7 @@
 
 import { VERSION } from "../../core/version.ts";
 import type { App } from "../app.ts";
-import type { HttpContext } from "../context.ts";
+import type { ConsoleContext } from "../context.ts";
 import { jsonText } from "../json.ts";
 import { RestContext } from "./context.ts";
 import { openApiOf } from "./openapi.ts";
@@ -12,7 +12,7 @@ import { matchRoute, routes } from "./routes.ts";
 import { otherMethod, RouteServer } from "./serve.ts";
 
 /** Registers the routes of the REST interface. Returns the fast path of the most frequent request. */
-export function registerRest(app: App, context: HttpContext): NonNullable<App["quick"]> {
+export function registerRest(app: App, context: ConsoleContext): NonNullable<App["quick"]> {
   const rest = new RestContext(context);
   app.use(async ({ req, env }, next) => {
     const match = matchRoute(req.method, pathOf(req.url));

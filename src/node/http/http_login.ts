@@ -2,6 +2,7 @@
 
 import { listenerSetting } from "../../config/listener_settings.ts";
 import { AuditLog } from "../../server/audit_log.ts";
+import type { Need } from "../../http/login/needs.ts";
 import type { SentHandler } from "../../http/sender.ts";
 import type { HttpHandler } from "../../platform/http.ts";
 import type { MetadataImage } from "../../metadata/image.ts";
@@ -56,12 +57,6 @@ async function authenticatorOf({ options: { config }, platform, logger, accounts
   });
 }
 
-/** A right on a resource; without a name on the cluster, or on all topics. */
-interface Wanted {
-  readonly right: Right;
-  readonly name: string | null;
-}
-
 /** The rights of clients by the newest ACLs. */
 class Rights {
   readonly #access: Access;
@@ -79,9 +74,11 @@ class Rights {
   }
 
   /** Whether a client has a right; a refusal is logged. */
-  allows(connection: Client, { right, name }: Wanted): boolean {
+  allows(connection: Client, { right, name, orAnyTopic }: Need): boolean {
     if (!this.#access.isRestricted) return true;
     const { byName } = this.#latest().topics;
+    const seesTopic = (topic: string) => this.#access.has({ connection }, TopicRight.DESCRIBE, topic);
+    if (orAnyTopic && [...byName.keys()].some(seesTopic)) return true;
     if (name === null && right.resourceType === ResourceType.TOPIC) {
       return [...byName.keys()].every((topic) => this.#access.allows({ connection }, right, topic));
     }
@@ -93,7 +90,7 @@ class Rights {
   }
 
   /** Records for a topic that does not exist make it. */
-  makesTopic({ right, name }: Wanted): boolean {
+  makesTopic({ right, name }: Need): boolean {
     return right === TopicRight.WRITE && name !== null && !this.#image().topics.byName.has(name);
   }
 

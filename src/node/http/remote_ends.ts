@@ -6,7 +6,7 @@
 import { EndOffsetHistory, type Followed } from "../../broker/metrics/end_offset_history.ts";
 import type { RemoteEnd } from "../../broker/metrics/broker_metrics.ts";
 import type { Cluster } from "../../client/cluster.ts";
-import { findOffsets, LATEST } from "../../client/offsets.ts";
+import { EARLIEST, findOffsets, LATEST } from "../../client/offsets.ts";
 import { messageOf } from "../../core/errors.ts";
 import type { Logger } from "../../core/logger.ts";
 import type { Clock } from "../../platform/platform.ts";
@@ -27,6 +27,7 @@ class Wanted implements Followed, RemoteEnd {
   readonly partition: number;
   /** -1 while not known. */
   highWatermark = -1;
+  startOffset = 0;
   lookedMs = 0;
   readonly #history: EndOffsetHistory;
 
@@ -82,9 +83,12 @@ export class RemoteEnds {
     const byTopic = Map.groupBy(this.#wanted.values(), ({ topic }) => topic);
     for (const [topic, wanted] of byTopic) {
       try {
-        const query = { timestamp: LATEST, timeoutMs: TIMEOUT_MS };
-        const found = await findOffsets(this.#parts.cluster(), wanted, query);
-        for (const [index, offset] of found.entries()) wanted[index]!.highWatermark = offset;
+        const find = (timestamp: number) =>
+          findOffsets(this.#parts.cluster(), wanted, { timestamp, timeoutMs: TIMEOUT_MS });
+        const [starts, ends] = await Promise.all([find(EARLIEST), find(LATEST)]);
+        for (const [index, one] of wanted.entries()) {
+          [one.startOffset, one.highWatermark] = [starts[index]!, ends[index]!];
+        }
       } catch (error) {
         for (const one of wanted) one.highWatermark = -1;
         this.#parts.logger.debug("failed to list the end offsets of partitions", {

@@ -20,6 +20,7 @@ Deno.test("needs: the rights of the route, on the names of the path", () => {
     "READ GROUP g",
     "READ TOPIC t",
   ]);
+  assert.deepEqual(needs("POST", "/transactions/pay%2F1/abort"), ["WRITE TRANSACTIONAL_ID pay/1"]);
   assert.deepEqual(needs("GET", "/openapi.json"), []);
 });
 

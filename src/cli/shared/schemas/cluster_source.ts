@@ -10,7 +10,7 @@ import { FencedSchema } from "../../../registry/fence/fenced_schema.ts";
 import type { FoundSchema } from "../../../registry/found_schemas.ts";
 import type { SchemaType } from "../../../schemas/schema.ts";
 import { RegistryRefusal } from "./registry_client.ts";
-import type { SchemaFinder } from "./sources.ts";
+import type { SchemaFinder } from "../../../registry/schema_finder.ts";
 
 /** Null when the brokers are Kafka's, or too old. */
 export async function clusterSchemas(cluster: Cluster, fence: Fence): Promise<SchemaFinder | null> {

@@ -4,7 +4,8 @@ import type { Fence } from "../../../registry/fence/fence.ts";
 import { FencedSchema } from "../../../registry/fence/fenced_schema.ts";
 import type { CliContext } from "../../context.ts";
 import { CommandError } from "../../exit.ts";
-import { bodyOf, type SchemaBody } from "./schemas.ts";
+import { bodyOf } from "./schemas.ts";
+import type { SchemaBody } from "../../../registry/schema_finder.ts";
 
 /** Throws `CommandError` for one that cannot be parsed. */
 export async function schemaOfFile(

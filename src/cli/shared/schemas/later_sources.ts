@@ -5,7 +5,7 @@ import type { Fence } from "../../../registry/fence/fence.ts";
 import type { CliContext } from "../../context.ts";
 import { openFence } from "./fence.ts";
 import type { RegistryOptions } from "./registry.ts";
-import type { SchemaFinder } from "./sources.ts";
+import type { SchemaFinder } from "../../../registry/schema_finder.ts";
 
 /** Opened with the first question, and again with the next one when that failed. */
 export function openSchemasLater(

@@ -3,6 +3,7 @@
 import { ByteWriter } from "../../../core/bytes.ts";
 import { messageOf, UsageError } from "../../../core/errors.ts";
 import { savedText } from "../../../core/text_file.ts";
+import type { SchemaBody } from "../../../registry/schema_finder.ts";
 import { SCHEMA_TYPES, type SchemaType } from "../../../schemas/schema.ts";
 import type { ValuesOf } from "../../command.ts";
 import type { CliContext } from "../../context.ts";
@@ -74,13 +75,6 @@ export const schemaFlags = {
       message`A referenced schema: the name used in this schema, and its subject and version. May be repeated.`,
   })),
 };
-
-/** The request body for a schema. */
-export interface SchemaBody {
-  readonly schema: string;
-  readonly schemaType: SchemaType;
-  readonly references: readonly Reference[];
-}
 
 export async function bodyOf(
   options: Omit<ValuesOf<typeof schemaFlags>, "subject">,

@@ -6,29 +6,19 @@ import { lazily } from "../../../core/lazily.ts";
 import type { Platform } from "../../../platform/platform.ts";
 import { ErrorCode } from "../../../protocol/error_codes.ts";
 import type { Fence } from "../../../registry/fence/fence.ts";
-import type { Column, FoundSchema } from "../../../registry/found_schemas.ts";
+import type { FoundSchema } from "../../../registry/found_schemas.ts";
 import { ParsedSchemas } from "../../../registry/parsed.ts";
 import type { SchemaReference, StoredSchema } from "../../../registry/records.ts";
 import { RegistryState } from "../../../registry/state.ts";
-import { schemaNamed, versionsLike } from "../../../registry/schema_named.ts";
+import { schemaNamed } from "../../../registry/schema_named.ts";
+import { foundSchema, type SchemaFinder } from "../../../registry/schema_finder.ts";
 import { SchemasTopic } from "../../../registry/topic.ts";
 import type { SchemaType } from "../../../schemas/schema.ts";
-import type { SchemaName } from "../../../schemas/wire_format.ts";
 import type { CliContext } from "../../context.ts";
 import { clusterSchemas } from "./cluster_source.ts";
 import { hasNamedRegistry, openRegistry, type RegistryOptions } from "./registry.ts";
 import { type RegistryClient, RegistryRefusal, type SchemaEntry } from "./registry_client.ts";
-import { type SchemaBody, versionsPath } from "./schemas.ts";
-
-export interface SchemaFinder {
-  /** The schema that a record refers to; null when it is unknown. Rejects when it cannot be read. */
-  find(name: SchemaName, column: Column): Promise<FoundSchema | null>;
-  /** The newest version of a subject; null where there is none. */
-  newest(subject: string): Promise<FoundSchema | null>;
-  /** The id of a schema, which becomes a version of the subject unless it is one. */
-  register(subject: string, body: SchemaBody): Promise<number>;
-  close(): void;
-}
+import { versionsPath } from "./schemas.ts";
 
 /** The schemas of the given registry; by default, those of the cluster. */
 export async function openSchemas(
@@ -75,11 +65,7 @@ function topicSchemas(
     }
     return !isRefused;
   };
-  const found = (stored: StoredSchema | undefined): FoundSchema | null => {
-    if (stored === undefined) return null;
-    const subjects = () => versionsLike(stored, topic.state).map(({ subject }) => subject);
-    return { id: stored.id, schema: schemas.stored(stored, topic.state), subjects };
-  };
+  const found = (stored: StoredSchema | undefined) => foundSchema(stored, schemas, () => topic.state);
   return {
     async find(name, column) {
       const known = () => found(schemaNamed(name, column.topic, topic.state));

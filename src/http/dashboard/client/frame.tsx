@@ -4,7 +4,7 @@
 import type { ComponentChildren } from "preact";
 import { Chip } from "./parts/basics.tsx";
 import { Icon, type IconName } from "./icons.tsx";
-import { connection, layout, session } from "./state/live.ts";
+import { connection, layout, problem, session } from "./state/live.ts";
 import { route } from "./state/route.ts";
 import { chooseTheme, type Theme, theme } from "./state/theme.ts";
 import { isStale, troubles } from "./state/view.ts";
@@ -71,8 +71,10 @@ function StaleNote() {
   return (
     <div class="lost" role="status">
       {connection.value === "lost"
-        ? "No broker answers; what you see is how it was. Trying again every second."
-        : "No controller leads the cluster: who serves and who leads is shown as it last was, and nothing of it can change."}
+        ? `No broker responds${
+          problem.value === null ? "" : ` (${problem.value})`
+        }. The page shows the last known state, and keeps retrying.`
+        : "The cluster has no active controller. The page shows the last known brokers and leaders."}
     </div>
   );
 }

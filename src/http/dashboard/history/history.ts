@@ -4,6 +4,7 @@
  * serves the page.
  */
 
+import { totalLag } from "../../../core/lag.ts";
 import type { GroupPicture, Layout, Past, Pulse } from "../picture.ts";
 import { Speed } from "./speed.ts";
 
@@ -64,7 +65,7 @@ export class History {
       this.#read.reset();
     }
     const ends = endsOf(layout, pulse);
-    const sample = gaugesOf(pulse, ends);
+    const sample = gaugesOf(pulse);
     if (ends.size > 0) this.#written.add(pulse.offsetsAtMs, ends);
     if (pulse.groups === null) this.#keep("lag:", sample);
     else this.#read.add(pulse.atMs, readsOf(pulse.groups));
@@ -167,7 +168,7 @@ function isOfPartition(name: string): boolean {
 }
 
 /** End offsets by `topic/partition`, without partitions whose leader does not answer. */
-export function endsOf({ topics, version }: Layout, pulse: Pulse): Map<string, number> {
+function endsOf({ topics, version }: Layout, pulse: Pulse): Map<string, number> {
   const ends = new Map<string, number>();
   if (pulse.offsets === null || pulse.version !== version) return ends;
   for (const [index, { name }] of topics.entries()) {
@@ -199,7 +200,7 @@ function seriesOfReader(place: string): readonly string[] {
   return ["out", `out:${groupId}`, `out:${topic}>${groupId}`];
 }
 
-function gaugesOf({ local, quorum, groups }: Pulse, ends: ReadonlyMap<string, number>): Map<string, number> {
+function gaugesOf({ local, quorum, groups }: Pulse): Map<string, number> {
   const sample = new Map<string, number>();
   const put = (name: string, value: number | null | undefined) => {
     if (value !== null && value !== undefined) sample.set(name, value);
@@ -213,11 +214,6 @@ function gaugesOf({ local, quorum, groups }: Pulse, ends: ReadonlyMap<string, nu
     }
   }
   for (const { id, lag } of quorum?.replicas ?? []) put(`quorumLag:${id}`, lag);
-  for (const { groupId, committed } of groups ?? []) {
-    const lags = committed.map(({ topic, partition, offset }) =>
-      Math.max(0, (ends.get(`${topic}/${partition}`) ?? offset) - offset)
-    );
-    if (lags.length > 0) put(`lag:${groupId}`, lags.reduce((sum, lag) => sum + lag, 0));
-  }
+  for (const { groupId, lags } of groups ?? []) put(`lag:${groupId}`, totalLag(lags));
   return sample;
 }

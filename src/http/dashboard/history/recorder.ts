@@ -5,9 +5,9 @@
 
 import { messageOf } from "../../../core/errors.ts";
 import type { Timer } from "../../../platform/platform.ts";
-import type { HttpContext } from "../../context.ts";
+import type { ConsoleContext } from "../../context.ts";
 import type { Past } from "../picture.ts";
-import { type ClusterSample, Survey } from "../survey/survey.ts";
+import { type ClusterSample, Sampler } from "../sampling/sampler.ts";
 import { History } from "./history.ts";
 
 const PERIOD_MS = 10_000;
@@ -20,7 +20,7 @@ const MAX_SERIES = 1_000;
 const SMOOTHING = { ends: 1, groups: 2 };
 
 /** The dependencies of the recorder. */
-export type RecorderParts = Pick<HttpContext, "timers" | "stopping" | "image" | "logger">;
+export type RecorderParts = Pick<ConsoleContext, "timers" | "stopping" | "logger">;
 
 export class HistoryRecorder {
   readonly #parts: RecorderParts;
@@ -34,10 +34,11 @@ export class HistoryRecorder {
     this.#sample = sample;
   }
 
-  /** The recorder of a node. */
-  static of(context: HttpContext): HistoryRecorder {
-    let survey: Survey | undefined;
-    return new HistoryRecorder(context, () => (survey ??= new Survey(context)).sample());
+  /** The recorder of a node, or of a remote cluster. */
+  static of(context: ConsoleContext): HistoryRecorder {
+    let sampler: Sampler | undefined;
+    context.stopping.addEventListener("abort", () => sampler?.close(), { once: true });
+    return new HistoryRecorder(context, () => (sampler ??= new Sampler(context)).sample());
   }
 
   get past(): Past {
@@ -51,9 +52,9 @@ export class HistoryRecorder {
   }
 
   #wait(): void {
-    const { timers, stopping, image } = this.#parts;
+    const { timers, stopping } = this.#parts;
     if (stopping.aborted) return;
-    const periodMs = PERIOD_MS * Math.max(1, image().brokers.size / BROKERS_AT_PERIOD);
+    const periodMs = PERIOD_MS * Math.max(1, (this.#layout?.brokers.length ?? 1) / BROKERS_AT_PERIOD);
     this.#timer = timers.after(periodMs, () => void this.#take().then(() => this.#wait()));
   }
 

@@ -111,8 +111,10 @@ const usedSchema = named(
   struct({
     type: oneOf(SCHEMA_TYPES),
     id: integer({ description: "Its id in the schema registry." }),
-    subject: string(),
-    version: integer({ minimum: 1 }),
+    subject: optional(string()),
+    version: optional(
+      integer({ description: "Missing where `sluice dashboard` does not know it.", minimum: 1 }),
+    ),
   }, { description: "The schema that a key or value was written with." }),
 );
 const decoded = (what: string) =>

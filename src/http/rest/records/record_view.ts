@@ -14,12 +14,12 @@ import {
   type ReadableRecord,
   ReadableRecords,
 } from "../../../registry/readable_records.ts";
-import type { StoredSchema } from "../../../registry/records.ts";
-import { findNamed, versionsLike } from "../../../registry/schema_named.ts";
-import { contextOf, subjectText } from "../../../registry/subjects.ts";
+import { foundSchema, type SchemaFinder } from "../../../registry/schema_finder.ts";
+import { findNamed } from "../../../registry/schema_named.ts";
+import { parseSubject } from "../../../registry/subjects.ts";
 import type { RecordPart } from "../../../schemas/wire_format.ts";
 import { maySee } from "../../registry/rights.ts";
-import type { HttpContext } from "../../context.ts";
+import type { ConsoleContext } from "../../context.ts";
 import type { Sender } from "../../sender.ts";
 import type { ValueFormat } from "./json_values.ts";
 import { type RecordJson, recordJson } from "./record_json.ts";
@@ -33,31 +33,22 @@ const MAX_STORED_BYTES = 16_777_216;
 /** The largest JSON of one key or value. */
 const MAX_JSON_BYTES = 16_777_216;
 
-/** A schema of this node's registry. */
-export interface KnownSchema extends FoundSchema {
-  readonly stored: StoredSchema;
-  /** The versions of all subjects that are this schema now. */
-  versions(): readonly StoredSchema[];
-}
-
-/** Reads records with the schemas of the node's registry. */
-export function readableRecords(
-  http: Pick<HttpContext, "clock" | "timers" | "registry">,
-): ReadableRecords<KnownSchema> {
+/** Reads records with the schemas of the node's registry, or of the registry of a remote cluster. */
+export function readableRecords(http: ConsoleContext): ReadableRecords {
+  const find: SchemaFinder["find"] = "schemas" in http ? http.schemas.find : async (name, { topic }) => {
+    const registry = await http.registry();
+    return foundSchema(
+      await findNamed(name, topic, registry),
+      registry.known.schemas,
+      () => registry.known.state,
+    );
+  };
   return new ReadableRecords({
     clock: http.clock,
     timers: http.timers,
     timeoutMs: TIMEOUT_MS,
     maxJsonBytes: MAX_JSON_BYTES,
-    async find(name, { topic }) {
-      const registry = await http.registry();
-      const stored = await findNamed(name, topic, registry);
-      if (stored === undefined) return null;
-      const { schemas, state } = registry.known;
-      const versions = () => versionsLike(stored, registry.known.state);
-      const subjects = () => versions().map(({ subject }) => subject);
-      return { id: stored.id, stored, schema: schemas.stored(stored, state), versions, subjects };
-    },
+    find,
   });
 }
 
@@ -69,7 +60,7 @@ export interface ViewChoice {
 }
 
 export interface ViewOptions extends ViewChoice {
-  readonly readable: ReadableRecords<KnownSchema>;
+  readonly readable: ReadableRecords;
   readonly sender: Sender;
 }
 
@@ -95,7 +86,7 @@ export class RecordView {
   /** Calls `visit` for each record while it returns true. `what` is the name of the work in metrics. */
   async forEach(
     fetched: FetchedRecords,
-    visit: (record: ReadableRecord<KnownSchema>) => boolean,
+    visit: (record: ReadableRecord) => boolean,
     work: { readonly loop: Loop; readonly what: string },
   ): Promise<void> {
     const { format, readable, keyAs, valueAs } = this.#options;
@@ -109,13 +100,13 @@ export class RecordView {
       return goesOn;
     }, {
       walk: (visitEach) => fetched.forEachInSlices(visitEach, work),
-      maySee: (schema) => this.#versionsOf(schema).length > 0,
+      maySee: (schema) => schema.versions === undefined || this.#versionsOf(schema).length > 0,
       readAs: { key: keyAs, value: valueAs },
     });
   }
 
   /** A record for `jsonPieceSteps`. */
-  jsonOf(record: ReadableRecord<KnownSchema>, place: TopicPartition): RecordJson {
+  jsonOf(record: ReadableRecord, place: TopicPartition): RecordJson {
     this.#storedBytes += (record.key?.length ?? 0) + (record.value?.length ?? 0);
     return {
       ...recordJson(record, place, this.#options.format),
@@ -124,7 +115,7 @@ export class RecordView {
     };
   }
 
-  #fieldsOf(decoded: Decoded<KnownSchema> | undefined, topic: string, part: RecordPart): object | undefined {
+  #fieldsOf(decoded: Decoded | undefined, topic: string, part: RecordPart): object | undefined {
     if (!decoded?.json) return decodedFields(part, decoded);
     this.#decodedLength += decoded.json.length;
     const { schema } = decoded;
@@ -135,15 +126,16 @@ export class RecordView {
   }
 
   /** The schema as a version of the topic's own subject, or else of another one that the sender may see. */
-  #schemaJson(schema: KnownSchema, topic: string, part: RecordPart) {
-    const { id, schemaType, subject } = schema.stored;
-    const own = subjectText({ context: contextOf(subject), name: `${topic}-${part}` });
-    const versions = this.#versionsOf(schema);
-    const shown = versions.findLast((one) => one.subject === own) ?? versions[0] ?? schema.stored;
-    return { type: schemaType, id, subject: shown.subject, version: shown.version };
+  #schemaJson(found: FoundSchema, topic: string, part: RecordPart) {
+    const versions = this.#versionsOf(found);
+    const isOwn = ({ subject }: { readonly subject: string }) =>
+      parseSubject(subject).name === `${topic}-${part}`;
+    return { type: found.schema.source.type, id: found.id, ...versions.findLast(isOwn) ?? versions[0] };
   }
 
-  #versionsOf(schema: KnownSchema): readonly StoredSchema[] {
-    return schema.versions().filter(({ subject }) => maySee(this.#options.sender, subject));
+  #versionsOf(schema: FoundSchema): readonly { readonly subject: string; readonly version?: number }[] {
+    const all = schema.versions?.().map(({ subject, version }) => ({ subject, version })) ??
+      schema.subjects().map((subject) => ({ subject }));
+    return all.filter(({ subject }) => maySee(this.#options.sender, subject));
   }
 }

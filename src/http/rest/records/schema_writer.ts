@@ -5,6 +5,8 @@ import { runSteps } from "../../../core/runner.ts";
 import { type Steps, waitFor } from "../../../core/steps.ts";
 import { refusals, RegistryError } from "../../../registry/errors.ts";
 import { checkWriter, encoded, type Unwritten, type Writer } from "../../../registry/fence/record_encoder.ts";
+import type { Column, FoundSchema } from "../../../registry/found_schemas.ts";
+import { foundSchema, type SchemaFinder } from "../../../registry/schema_finder.ts";
 import type { StoredSchema } from "../../../registry/records.ts";
 import { register } from "../../../registry/register.ts";
 import type { Registry } from "../../../registry/registry.ts";
@@ -150,13 +152,12 @@ function checkAlone(record: NewRecord, part: RecordPart): void {
 }
 
 async function findWriter(choice: SchemaChoice, part: RecordPart, to: Destination): Promise<Writer> {
-  const registry = await to.rest.http.registry();
+  const { http } = to.rest;
   try {
-    const stored = choice.schema === undefined
-      ? await find(choice, registry, to.sender)
-      : await registered(choice, choice.schema, registry, { ...to, part });
-    const { schemas, state } = registry.known;
-    const writer = { id: stored.id, schema: schemas.stored(stored, state), message: choice.message };
+    const { id, schema } = "schemas" in http
+      ? await remoteSchema(choice, http.schemas, { topic: to.topic, part })
+      : await ownSchema(choice, await http.registry(), { ...to, part });
+    const writer = { id, schema, message: choice.message };
     await checkWriter(writer, `writing ${to.topic}`);
     return writer;
   } catch (error) {
@@ -165,6 +166,36 @@ async function findWriter(choice: SchemaChoice, part: RecordPart, to: Destinatio
     const status = error.code >= 50_000 ? 503 : Math.floor(error.code / 100) === 409 ? 409 : 422;
     throw new Problem(status, `${part}Schema: ${error.message}`);
   }
+}
+
+async function ownSchema(
+  choice: SchemaChoice,
+  registry: Registry,
+  to: Destination & Column,
+): Promise<FoundSchema> {
+  const stored = choice.schema === undefined
+    ? await find(choice, registry, to.sender)
+    : await registered(choice, choice.schema, registry, to);
+  return foundSchema(stored, registry.known.schemas, () => registry.known.state)!;
+}
+
+/** Finds or registers a schema in the registry of a remote cluster. */
+async function remoteSchema(
+  choice: SchemaChoice,
+  schemas: SchemaFinder,
+  column: Column,
+): Promise<FoundSchema> {
+  const { subject = `${column.topic}-${column.part}`, schema, type: schemaType = "AVRO" } = choice;
+  if (choice.version !== undefined) {
+    throw new SchemaError("version is not supported by sluice dashboard; expected id");
+  }
+  const id = choice.id ??
+    (schema === undefined ? null : await schemas.register(subject, { schema, schemaType, references: [] }));
+  const found = await (id === null ? schemas.newest(subject) : schemas.find(id, column));
+  const isOther = found === null || (choice.type ?? found.schema.source.type) !== found.schema.source.type ||
+    (choice.subject !== undefined && !found.subjects().includes(subject));
+  if (isOther) throw refusals.noSchema(JSON.stringify(choice));
+  return found;
 }
 
 /** Finds a registered schema; everything that the request says about it must be true. Throws `RegistryError`. */

@@ -28,7 +28,7 @@ function pulseAt(
   };
 }
 
-function groupAt(...offsets: readonly number[]): GroupPicture[] {
+function groupAt(offsets: readonly number[], lags: readonly (number | null)[] = [0, 0]): GroupPicture[] {
   const committed = offsets.map((offset, partition) => ({ topic: "a", partition, offset }));
   return [{
     groupId: "g/1",
@@ -38,6 +38,8 @@ function groupAt(...offsets: readonly number[]): GroupPicture[] {
     coordinator: 1,
     members: [],
     committed,
+    ends: [],
+    lags,
   }];
 }
 
@@ -49,11 +51,11 @@ Deno.test("rates are how far the ends moved a second, for partition, topic and c
   assert.deepEqual([history.latest("in:a"), history.latest("in")], [40, 40]);
 });
 
-Deno.test("a group's lag and rate come from its positions, whatever is in its name", () => {
+Deno.test("a group's lag is the sum of its lags, and its rate comes from its positions, whatever is in its name", () => {
   const history = new History({ gapMs: 3_500 });
-  history.add(layout, pulseAt(0, [100, 100], { groups: groupAt(40, 90) }));
+  history.add(layout, pulseAt(0, [100, 100], { groups: groupAt([40, 90], [60, 10]) }));
   assert.equal(history.latest("lag:g/1"), 70);
-  history.add(layout, pulseAt(1, [100, 100], { groups: groupAt(70, 90) }));
+  history.add(layout, pulseAt(1, [100, 100], { groups: groupAt([70, 90], [30, 10]) }));
   assert.deepEqual([history.latest("lag:g/1"), history.latest("out:g/1"), history.latest("out:a>g/1")], [
     40,
     30,
@@ -106,7 +108,7 @@ Deno.test("how old a position is, is told as far back as the page knows", () => 
 Deno.test("an hour is kept, the last five minutes of it second by second, in all series alike", () => {
   const history = new History({ gapMs: 3_500 });
   for (let second = 0; second < 2 * 3_600; second++) {
-    history.add(layout, pulseAt(second, [second, 0], { groups: groupAt(second, 0) }));
+    history.add(layout, pulseAt(second, [second, 0], { groups: groupAt([second, 0]) }));
   }
   const agesS = history.times.map((time) => 8_199 - time);
   assert.deepEqual([agesS.at(0), agesS.at(-300), agesS.at(-1)], [3_599, 299, 0]);
@@ -143,7 +145,7 @@ Deno.test("a page that was away goes on from the node's history, and makes no ra
 Deno.test("a history that is bounded keeps room for more than single partitions", () => {
   const history = new History({ gapMs: 3_500, maxSeries: 6 });
   for (let second = 0; second < 3; second++) {
-    history.add(layout, pulseAt(second, [second, 0], { groups: groupAt(second, 0) }));
+    history.add(layout, pulseAt(second, [second, 0], { groups: groupAt([second, 0]) }));
   }
   assert.deepEqual(Object.keys(history.past.series), [
     "lag:g/1",
@@ -157,9 +159,9 @@ Deno.test("a history that is bounded keeps room for more than single partitions"
 
 Deno.test("between two looks at the groups their lag stays, whatever was produced since", () => {
   const history = new History({ gapMs: 3_500 });
-  history.add(layout, pulseAt(0, [100, 0], { groups: groupAt(90, 0) }));
+  history.add(layout, pulseAt(0, [100, 0], { groups: groupAt([90, 0], [10, null]) }));
   history.add(layout, pulseAt(1, [150, 0]));
-  history.add(layout, pulseAt(2, [200, 0], { groups: groupAt(195, 0) }));
+  history.add(layout, pulseAt(2, [200, 0], { groups: groupAt([195, 0], [5, 0]) }));
   assert.deepEqual(history.series("lag:g/1"), [10, 10, 5]);
 });
 

@@ -2,12 +2,11 @@
 
 import assert from "node:assert/strict";
 import type { LeaderEpoch, Offset, Uuid } from "../../../../src/core/ids.ts";
-import { isSameLayout, partitionsByLeader } from "../../../../src/http/dashboard/survey/layout.ts";
+import { isSameLayout } from "../../../../src/http/dashboard/sampling/layout.ts";
 import { MetadataDelta } from "../../../../src/metadata/delta.ts";
 import { LATEST_METADATA_VERSION } from "../../../../src/metadata/features.ts";
 import { emptyImage, type MetadataImage } from "../../../../src/metadata/image.ts";
 import { type MetadataRecordDraft, normalizeMetadataRecord } from "../../../../src/metadata/record_codec.ts";
-import { layoutOf } from "./layout_of.ts";
 
 function apply(image: MetadataImage, ...drafts: readonly MetadataRecordDraft[]): MetadataImage {
   const delta = new MetadataDelta(image);
@@ -35,11 +34,4 @@ Deno.test("a topic or a config makes a new layout", () => {
   const before = apply(emptyImage("c"), topic);
   assert.equal(isSameLayout(emptyImage("c"), before), false);
   assert.equal(isSameLayout(before, apply(before, config)), false);
-});
-
-Deno.test("only partitions with a leader are asked about", () => {
-  assert.deepEqual([...partitionsByLeader(layoutOf([1, -1, 2, 1]))], [
-    [1, [{ topic: 0, partition: 0 }, { topic: 0, partition: 3 }]],
-    [2, [{ topic: 0, partition: 2 }]],
-  ]);
 });

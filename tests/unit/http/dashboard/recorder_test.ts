@@ -4,7 +4,6 @@ import assert from "node:assert/strict";
 import { silentLogger } from "../../../../src/core/logger.ts";
 import { HistoryRecorder } from "../../../../src/http/dashboard/history/recorder.ts";
 import type { Pulse } from "../../../../src/http/dashboard/picture.ts";
-import { emptyImage } from "../../../../src/metadata/image.ts";
 import { ManualTime } from "../../../harness/log_world.ts";
 import { layoutOf } from "./layout_of.ts";
 
@@ -36,7 +35,6 @@ function world() {
   const parts = {
     timers: time,
     stopping: stopping.signal,
-    image: () => emptyImage("c"),
     logger: silentLogger,
   };
   const recorder = new HistoryRecorder(parts, sample);

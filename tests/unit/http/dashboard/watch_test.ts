@@ -2,9 +2,12 @@
 
 import assert from "node:assert/strict";
 import type { GroupPicture, Pulse, TransactionPicture } from "../../../../src/http/dashboard/picture.ts";
-import { seenBy } from "../../../../src/http/dashboard/watch.ts";
+import { seriesFilter, Sight } from "../../../../src/http/dashboard/sight.ts";
 import { anybody, type Sender } from "../../../../src/http/sender.ts";
-import { GroupRight, TransactionRight } from "../../../../src/security/acl/rights.ts";
+import { ClusterRight, GroupRight, TransactionRight } from "../../../../src/security/acl/rights.ts";
+import { layoutOf } from "./layout_of.ts";
+
+const seenBy = (sender: Sender, pulse: Pulse) => new Sight(sender, layoutOf([1])).pulse(pulse);
 
 const transaction = (transactionalId: string | null): TransactionPicture => ({
   transactionalId,
@@ -41,10 +44,51 @@ Deno.test("groups that a user may not describe are left out", () => {
 Deno.test("transactions that a user may not describe are left out, and others see the same pulse", () => {
   const seesPay: Sender = {
     ...anybody,
-    has: (right, name) => right === TransactionRight.DESCRIBE && name!.startsWith("pay-"),
+    has: (right, name) => right !== TransactionRight.DESCRIBE || name!.startsWith("pay-"),
   };
   const seen = seenBy(seesPay, pulse).transactions!.map(({ transactionalId }) => transactionalId);
   assert.deepEqual(seen, ["pay-1", null]);
   assert.equal(seenBy(anybody, pulse), pulse);
   assert.equal(seenBy({ ...anybody, has: () => false }, { ...pulse, transactions: null }).transactions, null);
+});
+
+/** May describe the topic and the group "b", and not the cluster. */
+const seesB: Sender = { ...anybody, has: (right, name) => right !== ClusterRight.DESCRIBE && name === "b" };
+
+Deno.test("a user with few rights gets nothing about other topics, or about the cluster", () => {
+  const one = layoutOf([1]);
+  const sight = new Sight(seesB, { ...one, topics: [...one.topics, { ...one.topics[0]!, name: "b" }] });
+  const places = ["a", "b"].map((topic) => ({ topic, partition: 0, offset: 1 }));
+  const assigned = places.map(({ topic }) => ({ topic, partitions: [0] }));
+  const members = [{ memberId: "m", clientId: "c", host: "h", assigned }];
+  const group = { groupId: "b", state: "", type: "", assignor: "", coordinator: 1, members };
+  const seen = sight.pulse({
+    ...pulse,
+    offsets: [{ starts: [0], ends: [77] }, { starts: [0], ends: [3] }],
+    groups: [{ ...group, committed: places, ends: [77, 3], lags: [76, 2] }],
+    storage: { disks: [], replicas: [{ broker: 1, topic: "a", partition: 0, sizeBytes: 77, lag: 0 }] },
+  });
+  assert.deepEqual([sight.layout.topics.map(({ name }) => name), seen.offsets], [["b"], [{
+    starts: [0],
+    ends: [3],
+  }]]);
+  assert.deepEqual([seen.groups![0]!.lags, seen.transactions, seen.isQuorumHidden], [[2], [], true]);
+  assert.doesNotMatch(JSON.stringify([sight.layout, seen]), /"a"|77/);
+});
+
+Deno.test("a user with few rights gets the history of their topics and groups only", () => {
+  const names = [
+    "in",
+    "in:a",
+    "in:b",
+    "end:a/0",
+    "end:b/0",
+    "out:a>b",
+    "out:b>b",
+    "out:b>c",
+    "lag:b",
+    "bytesIn",
+  ];
+  assert.deepEqual(names.filter(seriesFilter(seesB, names)), ["in:b", "end:b/0", "out:b>b"]);
+  assert.deepEqual(names.filter(seriesFilter(anybody, names)), names);
 });

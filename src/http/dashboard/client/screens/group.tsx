@@ -6,7 +6,7 @@ import { compact, count, duration, rate, UNKNOWN } from "../format.ts";
 import { Empty, Figures, PageHead, Panel } from "../parts/basics.tsx";
 import { Chart, SpanChoice } from "../parts/chart.tsx";
 import { ColumnTable } from "../parts/table.tsx";
-import { beat, endsOfGroups, groups as known, history, latestRate } from "../state/live.ts";
+import { beat, groups as known, history, latestRate } from "../state/live.ts";
 import { hrefOf, route } from "../state/route.ts";
 import { type GroupView, groupViews } from "../state/view.ts";
 import { DeleteGroup, ResetGroup } from "./group_reset.tsx";
@@ -23,13 +23,9 @@ function ownerOf(group: GroupView, topic: string, partition: number): string {
 }
 
 function Positions({ group }: { group: GroupView }) {
-  const ends = endsOfGroups.value;
   const rows = group.committed
-    .toSorted((a, b) => a.topic === b.topic ? a.partition - b.partition : a.topic < b.topic ? -1 : 1)
-    .map((place) => {
-      const end = ends.get(`${place.topic}/${place.partition}`) ?? -1;
-      return { ...place, end, lag: end < 0 ? null : Math.max(0, end - place.offset) };
-    });
+    .map((place, index) => ({ ...place, end: group.ends[index] ?? null, lag: group.lags[index] ?? null }))
+    .sort((a, b) => a.topic === b.topic ? a.partition - b.partition : a.topic < b.topic ? -1 : 1);
   if (rows.length === 0) {
     return (
       <Empty title="No committed offsets yet">

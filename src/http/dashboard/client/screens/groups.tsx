@@ -1,6 +1,7 @@
 /** @jsxImportSource preact */
 /** All consumer groups. */
 
+import { MAX_GROUPS } from "../../picture.ts";
 import { count, plural, rate } from "../format.ts";
 import { Chip, Empty, PageHead, Panel, type Tone } from "../parts/basics.tsx";
 import { TextField } from "../parts/fields.tsx";
@@ -75,6 +76,11 @@ export function Groups() {
               />
             )}
         </Panel>
+        {all.length === MAX_GROUPS && (
+          <p class="quiet">
+            Only the first {count(MAX_GROUPS)} groups are shown; <code>sluice group list</code> shows all.
+          </p>
+        )}
         <Programs />
       </div>
     </>

@@ -1,7 +1,8 @@
 /** @jsxImportSource preact */
 /** Transactions that are open for long, and which committed reads wait for them; nothing while there are none. */
 
-import type { BlockedPartition, TransactionPicture } from "../../picture.ts";
+import type { BlockedPartition } from "../../../../admin/open_transactions.ts";
+import type { TransactionPicture } from "../../picture.ts";
 import { count, duration, plural } from "../format.ts";
 import { Chip, Panel } from "../parts/basics.tsx";
 import { ColumnTable } from "../parts/table.tsx";

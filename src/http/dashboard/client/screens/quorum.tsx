@@ -1,7 +1,7 @@
 /** @jsxImportSource preact */
 /** The metadata quorum and the replication of partitions: offsets, lag, epochs. */
 
-import type { QuorumReplicaPicture } from "../../picture.ts";
+import type { QuorumReplica } from "../../../../client/admin/quorum.ts";
 import { bytes, count, duration } from "../format.ts";
 import { Chip, Empty, Figures, Note, PageHead, Panel } from "../parts/basics.tsx";
 import { Chart, SpanChoice } from "../parts/chart.tsx";
@@ -27,7 +27,7 @@ function QuorumTable() {
       </div>
     );
   }
-  const ago = ({ id }: QuorumReplicaPicture, ms: number) => {
+  const ago = ({ id }: QuorumReplica, ms: number) => {
     if (id === quorum.leaderId) return "";
     return ms < 0 ? "never" : `${duration(Math.max(0, now.atMs - ms))} ago`;
   };
@@ -114,6 +114,7 @@ function Troubled() {
 export function Quorum() {
   beat.value;
   const quorum = pulse.value?.quorum ?? null;
+  const isHidden = pulse.value?.isQuorumHidden === true;
   const others = (quorum?.replicas ?? []).filter(({ id }) => id !== quorum?.leaderId);
   return (
     <>
@@ -126,8 +127,8 @@ export function Quorum() {
           items={[
             {
               label: "Leader",
-              value: quorum === null ? "none" : `Node ${quorum.leaderId}`,
-              tone: quorum ? undefined : "bad",
+              value: isHidden ? "not visible" : quorum === null ? "none" : `Node ${quorum.leaderId}`,
+              tone: quorum || isHidden ? undefined : "bad",
             },
             { label: "Epoch", value: count(quorum?.leaderEpoch) },
             { label: "High watermark", value: count(quorum?.highWatermark) },

@@ -110,6 +110,13 @@ export function Topics() {
               )}
           </Panel>
         )}
+        {layout.value?.omittedTopics !== undefined && (
+          <p class="quiet">
+            The cluster has too many partitions for this page: {plural(layout.value.omittedTopics, "topic")}
+            {" "}
+            left out. <code>sluice topic list</code> shows all.
+          </p>
+        )}
         {shown.length > MAX_ROWS && (
           <p class="quiet">
             The first {MAX_ROWS} of {count(shown.length)} are shown; find the others by name.

@@ -11,17 +11,17 @@ import type {
   StoragePicture,
   TransactionPicture,
 } from "../../picture.ts";
-import { endsOf, History } from "../../history/history.ts";
+import { History } from "../../history/history.ts";
 
 export type Connection = "connecting" | "live" | "lost";
 
 export const connection = signal<Connection>("connecting");
+/** The error while `sluice dashboard` cannot reach its cluster. */
+export const problem = signal<string | null>(null);
 export const session = signal<Session>({ demo: false });
 export const layout = signal<Layout | null>(null);
 export const pulse = signal<Pulse | null>(null);
 export const groups = signal<readonly GroupPicture[] | null>(null);
-/** Where partitions ended when {@link groups} was seen: positions and ends of other moments make no lag. */
-export const endsOfGroups = signal<ReadonlyMap<string, number>>(new Map());
 export const storage = signal<StoragePicture | null>(null);
 /** Pulses further apart than this are drawn as a gap, in milliseconds. */
 const GAP_MS = 3_500;
@@ -73,6 +73,11 @@ function open(): void {
     silence = setTimeout(giveUp, SILENCE_MS);
     takePulse(JSON.parse((event as MessageEvent<string>).data) as Pulse);
   });
+  stream.addEventListener("problem", (event) => {
+    clearTimeout(silence);
+    problem.value = (JSON.parse((event as MessageEvent<string>).data) as { detail: string }).detail;
+    connection.value = "lost";
+  });
   // Browsers stop retrying after an answer other than 200, such as that of a proxy without a broker.
   stream.onerror = giveUp;
 }
@@ -81,9 +86,10 @@ function takePulse(next: Pulse): void {
   failures = 0;
   batch(() => {
     connection.value = "live";
+    problem.value = null;
+    // During an upgrade an older node, which sends no lags, may answer.
     if (next.groups !== null) {
-      groups.value = next.groups;
-      if (layout.value !== null) endsOfGroups.value = endsOf(layout.value, next);
+      groups.value = next.groups.map((one) => ({ ...one, ends: one.ends ?? [], lags: one.lags ?? [] }));
     }
     if (next.storage !== null) storage.value = next.storage;
     // During an upgrade an older node, which does not send them, may answer.

@@ -11,8 +11,9 @@ import type {
   StoragePicture,
   TopicLayout,
 } from "../../picture.ts";
+import { totalLag } from "../../../../core/lag.ts";
 import { count, plural } from "../format.ts";
-import { connection, endsOfGroups, groups, layout, pulse, storage } from "./live.ts";
+import { connection, groups, layout, pulse, storage } from "./live.ts";
 
 export interface BrokerView extends BrokerLayout {
   /** Without internal topics, as everywhere by default. */
@@ -60,7 +61,7 @@ export interface GroupView extends GroupPicture {
 
 export const topicViews = computed(() => topicsOf(layout.value, pulse.value, storage.value));
 export const brokerViews = computed(() => brokersOf(layout.value, pulse.value, storage.value));
-export const groupViews = computed(() => groupsOf(groups.value, endsOfGroups.value));
+export const groupViews = computed(() => groupsOf(groups.value));
 /** Topics without offsets and sizes: they change with the layout, not with every pulse. */
 export const topicShapes = computed(() => topicsOf(layout.value, null, null));
 /** The partitions of {@link topicShapes}. */
@@ -144,16 +145,10 @@ function brokersOf(
   });
 }
 
-function groupsOf(
-  known: readonly GroupPicture[] | null,
-  ends: ReadonlyMap<string, number>,
-): readonly GroupView[] {
+function groupsOf(known: readonly GroupPicture[] | null): readonly GroupView[] {
   return (known ?? []).map((group) => ({
     ...group,
-    lag: group.committed.reduce((sum, { topic, partition, offset }) => {
-      const end = ends.get(`${topic}/${partition}`) ?? offset;
-      return sum + Math.max(0, end - offset);
-    }, 0),
+    lag: totalLag(group.lags) ?? 0,
     topics: [...new Set(group.committed.map(({ topic }) => topic))].sort(),
   }));
 }
@@ -167,9 +162,9 @@ export function withInternal(one: string, things: readonly { readonly isInternal
 }
 
 /** Whether the shown brokers and leaders may be outdated, because no controller answers. */
-export const isStale = computed(() =>
-  connection.value === "lost" || (pulse.value !== null && pulse.value.quorum === null)
-);
+export const isStale = computed(() => connection.value === "lost" || hasNoController.value);
+
+const hasNoController = computed(() => pulse.value?.quorum === null && !pulse.value.isQuorumHidden);
 
 export interface Trouble {
   readonly tone: "bad" | "warn";
@@ -187,7 +182,7 @@ export const troubles = computed<readonly Trouble[]>(() => {
   };
   say("bad", number("offline"), "partition has no leader", "partitions have no leader");
   say("bad", number("under-min-isr"), "partition refuses acks=all", "partitions refuse acks=all");
-  if (pulse.value !== null && pulse.value.quorum === null) {
+  if (hasNoController.value) {
     found.push({ tone: "bad", text: "no controller answers", href: "#/quorum" });
   }
   const fenced = brokerViews.value.filter(({ isFenced }) => isFenced).length;

@@ -17,6 +17,8 @@ export class Part<T> {
   #value: T | null = null;
   #isNew = false;
   #isFailing = false;
+  /** The error of the last failed refresh. */
+  failure: unknown;
   #refreshing: Promise<void> | null = null;
   #refreshedMs = -Infinity;
 
@@ -72,6 +74,7 @@ export class Part<T> {
       this.#isFailing = false;
     } catch (error) {
       this.#isFailing = true;
+      this.failure = error;
       onFailure(error);
     }
   }

@@ -1,0 +1,89 @@
+/** Finds the transactions that are open for long, and the partitions where committed reads wait for them. */
+
+import { describeTransaction, isOpen, listTransactions, openIn } from "../client/admin/transactions.ts";
+import type { Cluster } from "../client/cluster.ts";
+import { keyOf } from "../client/group/topic_partitions.ts";
+import type { TopicPartition } from "../client/leaders.ts";
+import { LATEST, reachableOffsets } from "../client/offsets.ts";
+
+/** Shorter transactions are normal traffic, in milliseconds. */
+const MIN_OPEN_MS = 2_000;
+/** A transaction without a coordinator and without writes for this long is hanging, in milliseconds. */
+const HANGING_MS = 15_000;
+/** The most transactions, and the most blocked partitions, to describe. */
+const MAX_DESCRIBED = 100;
+
+/** A partition in which consumers with read_committed wait for a transaction. */
+export interface BlockedPartition extends TopicPartition {
+  /** The last stable offset. */
+  readonly offset: number;
+  /** The number of offsets from there to the high watermark. */
+  readonly waiting: number;
+}
+
+export interface OpenTransaction {
+  /** Null for a hanging transaction, which no coordinator knows. */
+  readonly transactionalId: string | null;
+  readonly producerId: number;
+  /** In Unix milliseconds; for a hanging transaction, the time of its producer's last write. */
+  readonly startMs: number;
+  /** The time after which its coordinator aborts it; -1 for never. */
+  readonly timeoutMs: number;
+  readonly holds: readonly BlockedPartition[];
+}
+
+/** The oldest first. The client must have the metadata of `places`. */
+export async function openTransactions(
+  cluster: Cluster,
+  places: readonly TopicPartition[],
+): Promise<OpenTransaction[]> {
+  const nowMs = cluster.options.clock.wallMs();
+  const blocked = Map.groupBy(await blockedPartitions(cluster, places), ({ producerId }) => producerId);
+  const holdsOf = (producerId: number) => blocked.get(producerId)?.map(({ place }) => place) ?? [];
+  const listed = (await listTransactions(cluster, { openForMs: MIN_OPEN_MS })).slice(0, MAX_DESCRIBED);
+  const described = await Promise.all(listed.map((one) => describeTransaction(cluster, one.transactionalId)));
+  const found = described.flatMap((one): OpenTransaction[] => {
+    if (one === null || !isOpen(one)) return [];
+    const { transactionalId, producerId, startMs, timeoutMs } = one;
+    return [{
+      transactionalId,
+      producerId,
+      startMs: startMs ?? nowMs,
+      timeoutMs,
+      holds: holdsOf(producerId),
+    }];
+  });
+  const silent = [...blocked].map(([producerId, all]) => ({
+    producerId,
+    startMs: Math.max(...all.map((one) => one.lastWriteMs)),
+  }))
+    .filter(({ producerId, startMs }) =>
+      nowMs - startMs > HANGING_MS && !found.some((one) => one.producerId === producerId)
+    );
+  // Producers choose their timestamps, so a silent one may have begun just now.
+  const known = silent.length === 0 ? [] : await listTransactions(cluster, { openForMs: -1 });
+  for (const { producerId, startMs } of silent) {
+    if (known.some((one) => one.producerId === producerId)) continue;
+    found.push({ transactionalId: null, producerId, startMs, timeoutMs: -1, holds: holdsOf(producerId) });
+  }
+  return found.sort((a, b) => a.startMs - b.startMs);
+}
+
+/** The partitions whose last stable offset is below the high watermark, with the producer of that transaction. */
+async function blockedPartitions(cluster: Cluster, places: readonly TopicPartition[]) {
+  // In this order, because new records move both: then nothing looks blocked by mistake.
+  const ends = await reachableOffsets(cluster, places, LATEST);
+  const stable = await reachableOffsets(cluster, places, LATEST, "read_committed");
+  const held = places.filter((one) => (stable.get(keyOf(one)) ?? Infinity) < (ends.get(keyOf(one)) ?? 0))
+    .slice(0, MAX_DESCRIBED)
+    .map((one) => ({
+      ...one,
+      leaderId: cluster.known(one.topic)?.partitions[one.partition]?.leaderId ?? -1,
+    }));
+  return (await openIn(cluster, held)).filter((one) => one.startOffset === stable.get(keyOf(one)))
+    .map(({ topic, partition, startOffset: offset, producerId, lastWriteMs }) => ({
+      place: { topic, partition, offset, waiting: ends.get(keyOf({ topic, partition }))! - offset },
+      producerId: Number(producerId),
+      lastWriteMs,
+    }));
+}

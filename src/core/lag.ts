@@ -1,0 +1,15 @@
+/** The lag of a consumer group, as commands, REST, the dashboard and metrics show it. */
+
+/**
+ * The number of offsets that a group still has to read in a partition. Deleted records do not count, because nobody
+ * can read them. A committed offset beyond the end belongs to records that a crash has lost.
+ */
+export function lagAt(committedOffset: number, startOffset: number, endOffset: number): number {
+  return Math.max(0, endOffset - Math.max(committedOffset, startOffset));
+}
+
+/** The sum of the known lags; null when none is known. */
+export function totalLag(lags: readonly (number | null)[]): number | null {
+  const known = lags.filter((lag) => lag !== null);
+  return known.length === 0 ? null : known.reduce((sum, lag) => sum + lag, 0);
+}

@@ -1,0 +1,103 @@
+/** The part of the picture that changes only with the metadata. */
+
+import { describeCluster } from "../../../client/admin/cluster.ts";
+import { topicConfigValues } from "../../../client/admin/configs.ts";
+import { isUnderReplicated, listTopics } from "../../../client/admin/topics.ts";
+import type { Cluster } from "../../../client/cluster.ts";
+import { BrokerError, NotServedError } from "../../../client/errors.ts";
+import { NO_NODE } from "../../../core/ids.ts";
+import { VERSION } from "../../../core/version.ts";
+import {
+  brokerConfigs,
+  type BrokerImage,
+  type MetadataImage,
+  topicConfigs,
+} from "../../../metadata/image.ts";
+import type { HttpContext } from "../../context.ts";
+import type { BrokerLayout, Layout, TopicLayout } from "../picture.ts";
+
+/** The most partitions in a layout. A node has less time for them than `sluice dashboard`. */
+const MAX_PARTITIONS = { node: 5_000, remote: 50_000 };
+
+const isInternal = (name: string) => name.startsWith("__");
+
+/** The layout by a node's own metadata, which it has even when no broker responds. */
+export function layoutOfImage(image: MetadataImage, { node, config }: HttpContext): Omit<Layout, "version"> {
+  const byDefault = brokerConfigs(image).get("min.insync.replicas") ?? config.get("min.insync.replicas");
+  const topics = limited([...image.topics.byName.values()], MAX_PARTITIONS.node, ({ name, partitions }) => ({
+    name,
+    isInternal: isInternal(name),
+    minInsyncReplicas: Number(topicConfigs(image, name).get("min.insync.replicas") ?? byDefault),
+    partitions: partitions.map(({ leader, leaderEpoch, replicas, isr }) => ({
+      leader,
+      leaderEpoch,
+      replicas,
+      isr,
+    })),
+  }));
+  const brokers = [...image.brokers.values()].map(brokerOf);
+  return { clusterId: image.clusterId, nodeId: node.id, software: node.version, brokers, ...topics };
+}
+
+/** The layout of any cluster, over Kafka's protocol. */
+export async function layoutOfCluster(cluster: Cluster): Promise<Omit<Layout, "version">> {
+  const all = await listTopics(cluster);
+  // The minimum only matters where replicas are out of sync.
+  const incomplete = all.filter(({ partitions }) => partitions.some(isUnderReplicated)).map(({ name }) =>
+    name
+  );
+  const minIsr = await topicConfigValues(cluster, incomplete, "min.insync.replicas");
+  const topics = limited(all, MAX_PARTITIONS.remote, ({ name, partitions }) => ({
+    name,
+    isInternal: isInternal(name),
+    minInsyncReplicas: Number(minIsr.get(name) ?? 1),
+    partitions: partitions.map(({ leaderId: leader, leaderEpoch, replicas, isr }) => ({
+      leader,
+      leaderEpoch,
+      replicas,
+      isr,
+    })),
+  }));
+  const brokers = await describeCluster(cluster, { fenced: true }).then(({ brokers }) => brokers, (error) => {
+    if (!(error instanceof NotServedError || error instanceof BrokerError)) throw error;
+    return [...cluster.brokers].map(([id, address]) => ({ id, ...address, rack: null, isFenced: false }));
+  });
+  return {
+    clusterId: cluster.clusterId ?? "",
+    nodeId: NO_NODE,
+    software: VERSION,
+    brokers: brokers.map(({ id, rack, host, port, isFenced }) => ({
+      id,
+      rack,
+      host,
+      port,
+      isFenced,
+      isStopping: false,
+    })),
+    ...topics,
+  };
+}
+
+/** The first topics that have at most `maxPartitions` together, sorted by name. */
+function limited<T extends { readonly partitions: readonly unknown[] }>(
+  all: readonly T[],
+  maxPartitions: number,
+  layoutOf: (topic: T) => TopicLayout,
+): Pick<Layout, "topics" | "omittedTopics"> {
+  let partitions = 0;
+  const topics = all.filter((topic) => (partitions += topic.partitions.length) <= maxPartitions).map(
+    layoutOf,
+  );
+  topics.sort((a, b) => a.name < b.name ? -1 : 1);
+  return { topics, ...topics.length < all.length && { omittedTopics: all.length - topics.length } };
+}
+
+function brokerOf({ id, rack, endpoints, fenced, inControlledShutdown }: BrokerImage): BrokerLayout {
+  const { host = "", port = -1 } = endpoints[0] ?? {};
+  return { id, rack, host, port, isFenced: fenced, isStopping: inControlledShutdown };
+}
+
+/** Whether two images have the same layout. Many records change neither brokers nor topics. */
+export function isSameLayout(one: MetadataImage, other: MetadataImage): boolean {
+  return one.brokers === other.brokers && one.topics === other.topics && one.configs === other.configs;
+}

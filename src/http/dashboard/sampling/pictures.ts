@@ -1,0 +1,75 @@
+/** Converts the results of the admin functions to the compact form of a pulse. */
+
+import { describeLogDirs } from "../../../client/admin/cluster.ts";
+import type { Cluster } from "../../../client/cluster.ts";
+import { describeGroups, listGroups } from "../../../client/group/group_admin.ts";
+import { lagsOf } from "../../../client/group/lag.ts";
+import { keyOf } from "../../../client/group/topic_partitions.ts";
+import type { TopicPartition } from "../../../client/leaders.ts";
+import { reachableOffsets } from "../../../client/offsets.ts";
+import { type GroupPicture, type Layout, MAX_GROUPS, type StoragePicture } from "../picture.ts";
+
+/** The partitions of a layout, after the client has got their metadata. */
+export async function placesOf(cluster: Cluster, { topics }: Layout): Promise<TopicPartition[]> {
+  const outdated = topics.filter(({ name, partitions }) => {
+    const known = cluster.known(name)?.partitions;
+    return partitions.some(({ leader }, index) => known?.[index]?.leaderId !== leader);
+  });
+  if (outdated.length > 0) await cluster.refresh(outdated.map(({ name }) => name));
+  return topics.flatMap(({ name, partitions }) =>
+    partitions.map((_, partition) => ({ topic: name, partition }))
+  );
+}
+
+/** One offset of each partition by topic, in the order of the layout; -1 when the leader does not respond. */
+export async function offsetsOf(cluster: Cluster, layout: Layout, timestamp: number): Promise<number[][]> {
+  const found = await reachableOffsets(cluster, await placesOf(cluster, layout), timestamp);
+  return layout.topics.map(({ name: topic, partitions }) =>
+    partitions.map((_, partition) => found.get(keyOf({ topic, partition })) ?? -1)
+  );
+}
+
+export async function groupsOf(cluster: Cluster): Promise<GroupPicture[]> {
+  const listed = (await listGroups(cluster, { onUnreachable: () => {} })).slice(0, MAX_GROUPS);
+  const [described, lags] = await Promise.all([describeGroups(cluster, listed), lagsOf(cluster, listed)]);
+  return listed.map(({ groupId, state, type, coordinator }, index) => {
+    const description = described.get(groupId);
+    const committed = lags[index]!;
+    return {
+      groupId,
+      state: description?.state || state,
+      type,
+      assignor: description?.protocol ?? "",
+      coordinator,
+      members: description?.members.map(({ memberId, clientId, host, assigned }) => ({
+        ...{ memberId, clientId, host },
+        assigned: [...assigned ?? []].map(([topic, partitions]) => ({ topic, partitions })),
+      })) ?? [],
+      committed: committed.map(({ topic, partition, offset }) => ({
+        topic,
+        partition,
+        offset: Number(offset),
+      })),
+      ends: committed.map(({ endOffset }) => endOffset),
+      lags: committed.map(({ lag }) => lag),
+    };
+  });
+}
+
+export async function storageOf(cluster: Cluster): Promise<StoragePicture> {
+  await cluster.refresh([]);
+  const directories = await describeLogDirs(cluster, null, { storage: true });
+  return {
+    disks: directories.map(({ brokerId, path, totalBytes, usableBytes }) => ({
+      broker: brokerId,
+      path,
+      totalBytes,
+      usableBytes,
+    })),
+    replicas: directories.flatMap(({ replicas }) => replicas)
+      .map(({ brokerId, topic, partition, sizeBytes, offsetLag, remote }) => ({
+        ...{ broker: brokerId, topic, partition, sizeBytes, lag: offsetLag },
+        ...remote && { remote: { ...remote, failure: remote.failure ?? "" } },
+      })),
+  };
+}

@@ -1,0 +1,230 @@
+/**
+ * Refreshes the dashboard's data while a page is open. Each part has its own interval and waits for no other; a part
+ * whose broker hangs keeps its last value.
+ */
+
+import { openTransactions } from "../../../admin/open_transactions.ts";
+import { describeQuorum } from "../../../client/admin/quorum.ts";
+import { Cluster } from "../../../client/cluster.ts";
+import { BrokerError, NotServedError } from "../../../client/errors.ts";
+import { EARLIEST, LATEST } from "../../../client/offsets.ts";
+import { messageOf } from "../../../core/errors.ts";
+import { sum } from "../../../core/lists.ts";
+import type { MetadataImage } from "../../../metadata/image.ts";
+import { within } from "../../../platform/within.ts";
+import { ErrorCode } from "../../../protocol/error_codes.ts";
+import type { ConsoleContext, HttpContext } from "../../context.ts";
+import type {
+  GroupPicture,
+  Layout,
+  LocalPicture,
+  Pulse,
+  QuorumPicture,
+  StoragePicture,
+  TopicOffsets,
+  TransactionPicture,
+} from "../picture.ts";
+import { isSameLayout, layoutOfCluster, layoutOfImage } from "./layout.ts";
+import { Part } from "./part.ts";
+import { groupsOf, offsetsOf, placesOf, storageOf } from "./pictures.ts";
+
+/** The refresh intervals of the parts in milliseconds, and how much each item adds to them. */
+const INTERVALS = {
+  layout: { everyMs: 900, perItemMs: 0.5 },
+  offsets: { everyMs: 900, perItemMs: 2 },
+  groups: { everyMs: 1_900, perItemMs: 2 },
+  storage: { everyMs: 4_900, perItemMs: 20 },
+  quorum: { everyMs: 900 },
+  local: { everyMs: 900, perItemMs: 1 },
+  transactions: { everyMs: 2_900, perItemMs: 4 },
+};
+/** Start offsets are fetched with every n-th fetch of end offsets. */
+const STARTS_EVERY = 10;
+/** How long a pulse waits for parts that are being refreshed, in milliseconds. */
+const WAIT_MS = 250;
+
+/** The request timeout in milliseconds: a hanging broker must not delay the page. A remote cluster may be far away. */
+const TIMEOUT_MS = { node: 2_000, remote: 15_000 };
+
+/** The state of the cluster at one time. `layout` is null when it has not changed since the last one. */
+export interface ClusterSample {
+  readonly layout: Layout | null;
+  readonly pulse: Pulse;
+}
+
+interface SeenOffsets {
+  /** Of the layout. */
+  readonly version: number;
+  readonly atMs: number;
+  readonly topics: readonly TopicOffsets[];
+}
+
+export class Sampler {
+  readonly #context: ConsoleContext;
+  readonly #cluster: Cluster;
+  #image: MetadataImage | null = null;
+  #samples = 0;
+  #layout: Layout | null = null;
+  /** The JSON of the last layout of a remote cluster. */
+  #layoutText = "";
+  readonly #remoteLayout: Part<Omit<Layout, "version">>;
+  readonly #offsets: Part<SeenOffsets>;
+  readonly #groups: Part<readonly GroupPicture[]>;
+  readonly #quorum: Part<QuorumPicture | "hidden">;
+  readonly #storage: Part<StoragePicture>;
+  readonly #local: Part<LocalPicture | null>;
+  readonly #transactions: Part<readonly TransactionPicture[]>;
+
+  /** The caller must {@link close} it. */
+  constructor(context: ConsoleContext) {
+    const { clock } = context;
+    const node = "node" in context ? context.node : null;
+    const cluster = this.#cluster = new Cluster({
+      ...context.cluster().options,
+      ...node?.roles.includes("broker") && { nearestBrokerId: node.id },
+      requestTimeoutMs: TIMEOUT_MS[node === null ? "remote" : "node"],
+      // The next sample is the retry.
+      connectTimeoutMs: 0,
+    });
+    this.#context = context;
+    const partitions = () => sum(this.#layout?.topics.map((topic) => topic.partitions.length) ?? []);
+    const positions = (groups: readonly GroupPicture[]) =>
+      sum(groups.map(({ committed, members }) => 1 + committed.length + members.length));
+    this.#remoteLayout = new Part(
+      clock,
+      { ...INTERVALS.layout, itemsOf: partitions },
+      () => layoutOfCluster(cluster),
+    );
+    this.#offsets = new Part(
+      clock,
+      { ...INTERVALS.offsets, itemsOf: partitions },
+      () => this.#sampleOffsets(),
+    );
+    this.#groups = new Part<readonly GroupPicture[]>(
+      clock,
+      { ...INTERVALS.groups, itemsOf: positions },
+      () => groupsOf(cluster),
+    );
+    this.#storage = new Part(
+      clock,
+      { ...INTERVALS.storage, itemsOf: ({ replicas }) => replicas.length },
+      () => storageOf(cluster),
+    );
+    this.#transactions = new Part<readonly TransactionPicture[]>(
+      clock,
+      { ...INTERVALS.transactions, itemsOf: partitions },
+      async () => await openTransactions(cluster, await placesOf(cluster, this.#layout!)),
+    );
+    this.#quorum = new Part(clock, INTERVALS.quorum, () => quorumOf(cluster));
+    this.#local = new Part(
+      clock,
+      { ...INTERVALS.local, itemsOf: (local) => local?.totals.partitions ?? 0 },
+      async () => "node" in context ? await localOf(context) : null,
+    );
+  }
+
+  close(): void {
+    this.#cluster.close();
+  }
+
+  /** The layout that the last pulse belongs to. */
+  get layout(): Layout | null {
+    return this.#layout;
+  }
+
+  /** The last groups, storage and transactions, whether or not a pulse has contained them. */
+  get known(): Pick<Pulse, "groups" | "storage" | "transactions"> {
+    return {
+      groups: this.#groups.value,
+      storage: this.#storage.value,
+      transactions: this.#transactions.value,
+    };
+  }
+
+  /** Refreshes the parts that are due and returns all data. Throws when a remote cluster gives no layout. */
+  async sample(): Promise<ClusterSample> {
+    const changed = "node" in this.#context ? this.#changedImage(this.#context) : await this.#changedRemote();
+    const layout = changed && { version: (this.#layout?.version ?? 0) + 1, ...changed };
+    if (layout !== null) {
+      this.#layout = layout;
+      this.#offsets.expire();
+    }
+    const parts = [this.#offsets, this.#groups, this.#quorum, this.#storage, this.#local, this.#transactions];
+    const asked = parts.map((part) => part.refresh((error) => this.#onFailure(error)));
+    await within(this.#context.timers, WAIT_MS, Promise.all(asked));
+    const { version } = this.#layout!;
+    const offsets = this.#offsets.value;
+    const quorum = this.#quorum.isFailing ? null : this.#quorum.value;
+    return {
+      layout,
+      pulse: {
+        atMs: this.#context.clock.wallMs(),
+        version,
+        metadataOffset: this.#image?.offset ?? -1,
+        offsets: offsets?.version === version ? offsets.topics : null,
+        offsetsAtMs: offsets?.atMs ?? -1,
+        groups: this.#groups.takeNew(),
+        ...quorum === "hidden" ? { quorum: null, isQuorumHidden: true } : { quorum },
+        storage: this.#storage.takeNew(),
+        local: this.#local.value,
+        transactions: this.#transactions.takeNew(),
+      },
+    };
+  }
+
+  async #sampleOffsets(): Promise<SeenOffsets> {
+    const layout = this.#layout!;
+    const { version } = layout;
+    const last = this.#offsets.value;
+    const before = last?.version === version && ++this.#samples % STARTS_EVERY !== 0 ? last.topics : null;
+    const ends = await offsetsOf(this.#cluster, layout, LATEST);
+    const atMs = this.#context.clock.wallMs();
+    const starts = before?.map(({ starts }) => starts) ?? await offsetsOf(this.#cluster, layout, EARLIEST);
+    return { version, atMs, topics: ends.map((ends, topic) => ({ starts: starts[topic]!, ends })) };
+  }
+
+  #changedImage(context: HttpContext): Omit<Layout, "version"> | null {
+    const before = this.#image;
+    const image = this.#image = context.image();
+    return before !== null && isSameLayout(before, image) ? null : layoutOfImage(image, context);
+  }
+
+  async #changedRemote(): Promise<Omit<Layout, "version"> | null> {
+    const part = this.#remoteLayout;
+    const refreshed = part.refresh((error) => this.#onFailure(error));
+    await (this.#layout === null || part.isFailing
+      ? refreshed
+      : within(this.#context.timers, WAIT_MS, refreshed));
+    if (part.isFailing) throw part.failure;
+    const layout = part.takeNew();
+    const text = layout === null ? this.#layoutText : JSON.stringify(layout);
+    if (text === this.#layoutText) return null;
+    this.#layoutText = text;
+    return layout;
+  }
+
+  #onFailure(error: unknown): void {
+    this.#context.logger.debug("the dashboard failed to sample a part of the cluster", {
+      reason: messageOf(error),
+    });
+  }
+}
+
+/** Throws when no controller responds in time. */
+async function quorumOf(cluster: Cluster): Promise<QuorumPicture | "hidden"> {
+  const { timers, requestTimeoutMs } = cluster.options;
+  try {
+    const quorum = await within(timers, requestTimeoutMs, describeQuorum(cluster));
+    if (quorum === null) throw new BrokerError("describe the quorum", ErrorCode.REQUEST_TIMED_OUT);
+    return quorum;
+  } catch (error) {
+    const isRefused = error instanceof BrokerError && error.code === ErrorCode.CLUSTER_AUTHORIZATION_FAILED;
+    if (isRefused || error instanceof NotServedError) return "hidden";
+    throw error;
+  }
+}
+
+async function localOf(context: HttpContext): Promise<LocalPicture> {
+  const { nodeId, uptimeMs, windowMs, totals, produce, fetch, apis, process } = await context.live();
+  return { nodeId, uptimeMs, windowMs, totals, produce, fetch, apis, process };
+}

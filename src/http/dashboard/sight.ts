@@ -1,0 +1,85 @@
+/** Filters the dashboard's data for a user: the user sees what Kafka's protocol would show them. */
+
+import { ClusterRight, GroupRight, TopicRight, TransactionRight } from "../../security/acl/rights.ts";
+import type { Sender } from "../sender.ts";
+import type { GroupPicture, Layout, Pulse } from "./picture.ts";
+
+/** The part of one layout, and of its pulses, that one user may see. */
+export class Sight {
+  /** Changes when the visible layout does. */
+  readonly key: string;
+  /** Whether the user may describe the cluster and all its topics. */
+  readonly isWhole: boolean;
+  readonly #sender: Sender;
+  readonly #layout: Layout;
+  readonly #isVisible: readonly boolean[];
+
+  constructor(sender: Sender, layout: Layout) {
+    this.#sender = sender;
+    this.#layout = layout;
+    this.#isVisible = layout.topics.map(({ name }) => sender.has(TopicRight.DESCRIBE, name));
+    this.isWhole = sender.has(ClusterRight.DESCRIBE) && !this.#isVisible.includes(false);
+    this.key = `${layout.version} ${this.isWhole ? "" : this.#isVisible.map(Number).join("")}`;
+  }
+
+  get layout(): Layout {
+    if (this.isWhole) return this.#layout;
+    return { ...this.#layout, topics: this.#layout.topics.filter((_, index) => this.#isVisible[index]) };
+  }
+
+  /** The same object when the user may see all of it. */
+  pulse(pulse: Pulse): Pulse {
+    const sender = this.#sender;
+    const groups = pulse.groups?.filter(({ groupId }) => sender.has(GroupRight.DESCRIBE, groupId)) ?? null;
+    const transactions =
+      pulse.transactions?.filter(({ transactionalId: id }) =>
+        id === null ? this.isWhole : sender.has(TransactionRight.DESCRIBE, id)
+      ) ?? null;
+    if (this.isWhole) {
+      const isAll = groups?.length === pulse.groups?.length &&
+        transactions?.length === pulse.transactions?.length;
+      return isAll ? pulse : { ...pulse, groups, transactions };
+    }
+    const { storage } = pulse;
+    return {
+      ...pulse,
+      offsets: pulse.offsets?.filter((_, index) => this.#isVisible[index]) ?? null,
+      groups: groups?.map((group) => this.#group(group)) ?? null,
+      transactions: transactions?.map((one) => ({ ...one, holds: one.holds.filter(this.#seesTopic) })) ??
+        null,
+      ...sender.has(ClusterRight.DESCRIBE)
+        ? { storage: storage && { ...storage, replicas: storage.replicas.filter(this.#seesTopic) } }
+        : { storage: { disks: [], replicas: [] }, local: null, quorum: null, isQuorumHidden: true },
+    };
+  }
+
+  readonly #seesTopic = ({ topic }: { readonly topic: string }) =>
+    this.#sender.has(TopicRight.DESCRIBE, topic);
+
+  #group(group: GroupPicture): GroupPicture {
+    const isKept = (_: unknown, index: number) => this.#seesTopic(group.committed[index]!);
+    return {
+      ...group,
+      members: group.members.map((one) => ({ ...one, assigned: one.assigned.filter(this.#seesTopic) })),
+      committed: group.committed.filter(isKept),
+      ends: group.ends.filter(isKept),
+      lags: group.lags.filter(isKept),
+    };
+  }
+}
+
+/** Returns a test for the names of recorded series. Sums over topics are for users who may describe all of them. */
+export function seriesFilter(sender: Sender, names: readonly string[]): (series: string) => boolean {
+  const topicOf = (series: string) => /^(?:in|end):([^/]+)|^out:([\w.-]+)>/.exec(series)?.slice(1).join("");
+  const seesTopic = (topic: string | undefined) =>
+    topic === undefined || sender.has(TopicRight.DESCRIBE, topic);
+  const seesSums = sender.has(ClusterRight.DESCRIBE) && names.map(topicOf).every(seesTopic);
+  return (series) => {
+    const topic = topicOf(series);
+    // A group's name may contain ">", so `out:A>B` may be either kind.
+    const [, name] = /^(?:lag|out):(.+)$/s.exec(series) ?? [];
+    const groups = name === undefined ? [] : [name.slice(name.indexOf(">") + 1), ...seesSums ? [name] : []];
+    return (topic === undefined ? seesSums : seesTopic(topic)) &&
+      groups.every((id) => sender.has(GroupRight.DESCRIBE, id));
+  };
+}

@@ -1,0 +1,38 @@
+/** Finds the schemas of records: the interface of commands, REST and the dashboard, and the lookup in a known state. */
+
+import type { SchemaType } from "../schemas/schema.ts";
+import type { SchemaName } from "../schemas/wire_format.ts";
+import type { Column, FoundSchema } from "./found_schemas.ts";
+import type { ParsedSchemas } from "./parsed.ts";
+import type { SchemaReference, StoredSchema } from "./records.ts";
+import { versionsLike } from "./schema_named.ts";
+import type { RegistryState } from "./state.ts";
+
+/** A schema to register. */
+export interface SchemaBody {
+  readonly schema: string;
+  readonly schemaType: SchemaType;
+  readonly references: readonly SchemaReference[];
+}
+
+export interface SchemaFinder {
+  /** The schema that a record refers to; null when it is unknown. Rejects when it cannot be read. */
+  find(name: SchemaName, column: Column): Promise<FoundSchema | null>;
+  /** The newest version of a subject; null when there is none. */
+  newest(subject: string): Promise<FoundSchema | null>;
+  /** The id of a schema, which becomes a version of the subject unless it is one. */
+  register(subject: string, body: SchemaBody): Promise<number>;
+  close(): void;
+}
+
+/** A stored schema as a finder returns it; `stateNow` gives the newest state of the registry. */
+export function foundSchema(
+  stored: StoredSchema | undefined,
+  schemas: ParsedSchemas,
+  stateNow: () => RegistryState,
+): FoundSchema | null {
+  if (stored === undefined) return null;
+  const versions = () => versionsLike(stored, stateNow());
+  const subjects = () => versions().map(({ subject }) => subject);
+  return { id: stored.id, schema: schemas.stored(stored, stateNow()), subjects, versions };
+}
