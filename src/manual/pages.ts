@@ -23,6 +23,11 @@ export const manualPages: readonly ManualPage[] = [
     load: () => import("./scripting.md", { with: { type: "text" } }),
   },
   {
+    name: "searching",
+    brief: "Filters, export, and sending records again",
+    load: () => import("./searching.md", { with: { type: "text" } }),
+  },
+  {
     name: "consumer-groups",
     brief: "Sharing partitions, lag, and reading again",
     load: () => import("./consumer-groups.md", { with: { type: "text" } }),

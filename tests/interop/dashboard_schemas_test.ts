@@ -30,8 +30,8 @@ Deno.test({
     const { port } = node.node.httpAddress!;
     await page.goto(`http://127.0.0.1:${port}/#/topics/t/records`);
     await page.getByLabel("Value contains").fill("PAID");
-    await page.getByRole("button", { name: "Look", exact: true }).click();
-    await page.getByText("1 record of 2 looked at, which is all").waitFor();
+    await page.getByRole("button", { name: "Search", exact: true }).click();
+    await page.getByText("1 match; read all 2 records").waitFor();
     const row = page.locator("tr.record");
     assert.equal(await row.locator(".value").innerText(), '{"id":9007199254740993,"note":"<b>paid</b>"}');
     await row.locator("td.key").click();

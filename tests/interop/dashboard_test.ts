@@ -124,11 +124,11 @@ async function recordsAreFoundAndShown({ page }: WatchedPage): Promise<void> {
   await page.getByRole("link", { name: "Records", exact: true }).click();
   await shows(page, ".records tbody", "not json");
   await page.getByLabel("Value contains").fill("PAID");
-  await page.getByRole("button", { name: "Look", exact: true }).click();
-  await shows(page, ".panel", /1 record of 2 looked at, which is all/);
+  await page.getByRole("button", { name: "Search", exact: true }).click();
+  await shows(page, ".panel", /1 match; read all 2 records/);
   // The address says what is looked for, so that a reload shows the same.
   await page.reload();
-  await shows(page, ".panel", /1 record of 2 looked at, which is all/);
+  await shows(page, ".panel", /1 match; read all 2 records/);
   assert.equal(await page.getByLabel("Value contains").inputValue(), "PAID");
   await page.locator("tr.record td.key").click();
   assert.deepEqual(await page.locator("tr.detail .facts > *").allTextContents(), ["trace", " <b>7</b>"]);
@@ -140,8 +140,8 @@ async function recordsAreFoundAndShown({ page }: WatchedPage): Promise<void> {
   await page.getByLabel("Time").fill("2001-01-01T00:00:00");
   await page.getByLabel("Value contains").fill("");
   await page.getByLabel("Key contains").fill("k-1");
-  await page.getByRole("button", { name: "Look", exact: true }).click();
-  await shows(page, ".panel", /2 records of 2 looked at/);
+  await page.getByRole("button", { name: "Search", exact: true }).click();
+  await shows(page, ".panel", /2 matches; read all 2 records/);
 }
 
 async function recordsAreFollowed({ page }: WatchedPage, url: string): Promise<void> {

@@ -33,6 +33,10 @@ const flags = {
   partitions: multiple(option("-p", "--partition", integer({ metavar: "N", min: 0 }), {
     description: message`Only this partition. May be repeated.`,
   })),
+  filter: optional(option("--filter", string({ metavar: "EXPRESSION" }), {
+    description:
+      message`Only records for which an expression is true: a subset of JavaScript over key, value, headers, timestamp, partition and offset. See "sluice help searching".`,
+  })),
   count: optional(option("-n", "--count", integer({ metavar: "N", min: 1 }), {
     description: message`Stop after this many records.`,
   })),
@@ -87,6 +91,7 @@ export const consumeCommand = defineCommand({
     ["sluice consume '^orders-.*'", "All topics that match a pattern, including topics created later"],
     ["sluice consume orders --from -10 --exit", "The last ten records of each partition"],
     ["sluice consume orders --format '%p:%o %k=%v' -n 1", "One record with its partition, offset and key"],
+    ["sluice consume orders --exit --filter 'value.total > 100'", "Search by a field"],
     ["sluice consume counts --key-as string --value-as long", "Records without a schema"],
     ["sluice consume orders payments --format json | jq .value", "Two topics as JSON"],
     [

@@ -1,5 +1,6 @@
 /** Prints records, those with a schema as JSON; those that came together are written together. */
 
+import type { Filter } from "../../admin/records/filter.ts";
 import type { Cluster } from "../../client/cluster.ts";
 import type { FetchedRecords } from "../../client/consumer/fetched.ts";
 import { keyOf } from "../../client/group/topic_partitions.ts";
@@ -52,6 +53,7 @@ export class RecordOutput {
   /** How many records may still be printed. */
   #left: number;
   #isClosed = false;
+  #filter: Filter | null = null;
 
   constructor(cluster: Cluster, print: RecordPrinter, options: ConsumeOptions, context: CliContext) {
     const { clock, timers } = context.platform;
@@ -60,7 +62,8 @@ export class RecordOutput {
     this.#context = context;
     this.#schemas = openSchemasLater(cluster, options, context);
     this.#left = options.count ?? Infinity;
-    this.#readable = options.undecoded || options.format === "raw" ? null : new ReadableRecords({
+    const isUndecoded = options.undecoded || (options.format === "raw" && options.filter === undefined);
+    this.#readable = isUndecoded ? null : new ReadableRecords({
       clock,
       timers,
       timeoutMs: SCHEMA_TIMEOUT_MS,
@@ -69,8 +72,12 @@ export class RecordOutput {
     });
   }
 
-  /** Reads the schema files of --key-as and --value-as. */
+  /** Reads the schema files of --key-as and --value-as, and parses --filter. */
   async open(): Promise<void> {
+    const { filter } = this.#options;
+    if (filter !== undefined) {
+      this.#filter = await (await import("../../admin/records/filter.ts")).parseFilter(filter);
+    }
     this.#readAs = { key: await this.#chosen("key"), value: await this.#chosen("value") };
   }
 
@@ -105,9 +112,11 @@ export class RecordOutput {
         upTo = record.offset;
         return false;
       }
-      this.#left--;
+      if (this.#filter?.matches(record, fetched.partition) ?? true) {
+        this.#left--;
+        this.#print(this.#waiting, record, fetched);
+      }
       this.printedUpTo = record.offset + 1;
-      this.#print(this.#waiting, record, fetched);
       if (record.decodedKey?.problem) {
         this.#tell(record.decodedKey, "key", { ...fetched, offset: record.offset });
       }

@@ -161,6 +161,7 @@ export interface Session {
   /** Only with `sluice dashboard`. */
   readonly remote?: {
     readonly isReadOnly: boolean;
+    readonly hasRegistry: boolean;
     /** The name of this cluster, and the addresses of all, relative to the page. */
     readonly cluster: string;
     readonly clusters: readonly { readonly name: string; readonly href: string }[];

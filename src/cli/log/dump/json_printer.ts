@@ -5,7 +5,7 @@ import { compressionName } from "../../../records/compression/codec.ts";
 import type { KnownFile } from "../../../log/inspect/file_kind.ts";
 import type { BatchView } from "../../../records/batch.ts";
 import type { KafkaRecord } from "../../../records/record.ts";
-import { jsonBytes } from "../../shared/records/format.ts";
+import { jsonBytes } from "../../../admin/records/record_fields.ts";
 import type { Decoded } from "../decode/coordinator_record.ts";
 import type { DumpPrinter, EntryFields, Extent } from "./printer.ts";
 

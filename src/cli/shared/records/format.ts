@@ -1,13 +1,14 @@
 /** Prints records with a template or as JSON. */
 
+import { recordFields } from "../../../admin/records/record_fields.ts";
 import { toBase64 } from "../../../core/base64.ts";
-import { type ByteWriter, encodeUtf8, textOf } from "../../../core/bytes.ts";
+import { type ByteWriter, encodeUtf8 } from "../../../core/bytes.ts";
 import { printExact } from "../../../core/exact_json.ts";
 import { UsageError } from "../../../core/errors.ts";
 import { toHex } from "../../../core/hex.ts";
 import type { Long } from "../../../core/long.ts";
 import { visible } from "../../../core/visible.ts";
-import { decodedFields, type ReadableRecord } from "../../../registry/readable_records.ts";
+import type { ReadableRecord } from "../../../registry/readable_records.ts";
 import { parseEscapes } from "../../escapes.ts";
 
 /** A record and where it came from. */
@@ -126,30 +127,6 @@ function printHeaders(output: ByteWriter, record: ReadableRecord, nullMarker: Ui
   });
 }
 
-/**
- * One object per line, in the format of `sluice produce --format json`: the original bytes, and beside them the
- * values decoded by a schema.
- */
-function printJson(output: ByteWriter, record: ReadableRecord, { topic, partition }: Place): void {
-  const { offset, timestamp, decodedKey, decodedValue } = record;
-  const headers = record.headers.map(({ key, value }) => ({ key, ...jsonBytes("value", value) }));
-  const fields = {
-    topic,
-    partition,
-    offset,
-    timestamp,
-    ...jsonBytes("key", record.key),
-    ...jsonBytes("value", record.value),
-    ...decodedFields("key", decodedKey),
-    ...decodedFields("value", decodedValue),
-    headers,
-  };
-  output.writeRaw(encodeUtf8(visible(printExact(fields)) + "\n"));
-}
-
-/** Text when the bytes are UTF-8, otherwise base64 in another field. */
-export function jsonBytes(name: string, bytes: Uint8Array | null): Record<string, string | null> {
-  if (bytes === null) return { [name]: null };
-  const text = textOf(bytes);
-  return text === null ? { [`${name}Base64`]: toBase64(bytes) } : { [name]: text };
+function printJson(output: ByteWriter, record: ReadableRecord, place: Place): void {
+  output.writeRaw(encodeUtf8(visible(printExact(recordFields(record, place))) + "\n"));
 }

@@ -36,7 +36,7 @@ export async function request<T>(
   try {
     answer = text === "" ? null : parseExact(text);
   } catch {
-    if (response.ok) throw new ApiError("The answer is not JSON.", response.status);
+    if (response.ok) throw new ApiError("The response is not JSON.", response.status);
   }
   if (!response.ok) throw new ApiError(refusal(answer, response), response.status);
   return answer as T;
@@ -55,15 +55,15 @@ async function send(method: string, address: string, body: unknown, signal?: Abo
     });
   } catch (error) {
     if (signal?.aborted) throw error;
-    throw new ApiError("The broker that serves this page does not answer. Is it running?", 0);
+    throw new ApiError("The server of this page does not respond. Is it running?", 0);
   }
 }
 
 function refusal(answer: unknown, response: Response): string {
   if (answer !== null && typeof answer === "object") {
-    const { title, detail } = answer as { title?: unknown; detail?: unknown };
-    const words = [detail, title].filter((one) => typeof one === "string" && one !== "");
+    const { title, detail, message } = answer as Record<string, unknown>;
+    const words = [detail, message, title].filter((one) => typeof one === "string" && one !== "");
     if (words.length > 0) return String(words[0]);
   }
-  return `The broker answered ${response.status} ${response.statusText}.`;
+  return `The server responded with ${response.status} ${response.statusText}.`;
 }

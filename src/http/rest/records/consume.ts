@@ -6,6 +6,7 @@ import { type Position, type StartingPoint, startingPoints } from "../../../clie
 import { BrokerError } from "../../../client/errors.ts";
 import type { TopicPartition } from "../../../client/leaders.ts";
 import type { Isolation } from "../../../client/offsets.ts";
+import { FETCH_BYTES } from "../../../admin/records/search.ts";
 import { nearestLong } from "../../../core/long.ts";
 import { ErrorCode } from "../../../protocol/error_codes.ts";
 import { TopicRight } from "../../../security/acl/rights.ts";
@@ -19,8 +20,6 @@ import { valueFormats } from "./json_values.ts";
 import { type RecordJson, storedRecord } from "./record_json.ts";
 import type { RecordView } from "./record_view.ts";
 
-/** The most bytes of one fetch, so that no request keeps the loop for long. */
-export const FETCH_BYTES = 262_144;
 /** The most bytes of records in one answer. */
 const MAX_ANSWER_BYTES = 4_194_304;
 

@@ -7,9 +7,10 @@ import { isUtf8 } from "node:buffer";
 import { CHUNK_BYTES, LongString } from "../../json.ts";
 import type { Json } from "../../../admin/schema.ts";
 import { InvalidValue } from "../../../admin/schema.ts";
+import { jsonBytes } from "../../../admin/records/record_fields.ts";
 import { parseExact, printExact } from "../../../core/exact_json.ts";
 import { fromBase64, toBase64 } from "../../../core/base64.ts";
-import { encodeUtf8, textOf } from "../../../core/bytes.ts";
+import { encodeUtf8 } from "../../../core/bytes.ts";
 
 /** Parsing more as JSON would keep the broker busy for too long. */
 const MAX_PARSED_BYTES = 4_194_304;
@@ -60,9 +61,10 @@ export function shownBytes(
       ...problem,
     };
   }
-  const text = format === "base64" ? null : textOf(bytes);
-  if (text === null) return { [`${name}Base64`]: toBase64(bytes) };
-  return { [name]: format === "json" ? jsonOf(text) : text };
+  if (format === "base64") return { [`${name}Base64`]: toBase64(bytes) };
+  const shown = jsonBytes(name, bytes);
+  const text = shown[name];
+  return format === "json" && typeof text === "string" ? { [name]: jsonOf(text) } : shown;
 }
 
 function jsonOf(text: string): Json {

@@ -1,8 +1,9 @@
 /** The JSON form of records in the REST interface. */
 
-import type { FetchedRecord } from "../../../client/consumer/fetched.ts";
 import type { TopicPartition } from "../../../client/leaders.ts";
 import type { ProducerRecord } from "../../../client/producer/options.ts";
+import { recordFields } from "../../../admin/records/record_fields.ts";
+import type { ReadableRecord } from "../../../registry/readable_records.ts";
 import type { Long } from "../../../core/long.ts";
 import { SCHEMA_TYPES } from "../../../schemas/schema.ts";
 import { partitionIndex, timestamp } from "../../../admin/fields.ts";
@@ -152,20 +153,9 @@ export const storedRecord = named(
 export type RecordJson = Infer<typeof storedRecord>;
 
 /** A record for `jsonPieceSteps`. It keeps views of long keys and values. */
-export function recordJson(
-  record: FetchedRecord,
-  { topic, partition }: TopicPartition,
-  format: ValueFormat,
-): RecordJson {
-  const { offset, timestamp } = record;
-  const headerFormat = format === "json" ? "text" : format;
-  return {
-    topic,
-    partition,
-    offset,
-    timestamp,
-    ...shownBytes("key", record.key, format),
-    ...shownBytes("value", record.value, format),
-    headers: record.headers.map(({ key, value }) => ({ key, ...shownBytes("value", value, headerFormat) })),
-  };
+export function recordJson(record: ReadableRecord, place: TopicPartition, format: ValueFormat): RecordJson {
+  return recordFields(record, place, {
+    show: (name, bytes) => shownBytes(name, bytes, format),
+    showHeader: (name, bytes) => shownBytes(name, bytes, format === "json" ? "text" : format),
+  });
 }

@@ -21,10 +21,11 @@ import { Problem, problemBody, problemOf } from "../problem.ts";
 import { route } from "../route.ts";
 import { integer, optional, string } from "../../../admin/schema.ts";
 import { freshTopic } from "../../../admin/topics/partitions.ts";
+import type { Filter } from "../../../admin/records/filter.ts";
 import { isolationParam, startingPoint, viewParams } from "./consume.ts";
 import { partitionList } from "./partition_list.ts";
 import type { RecordView } from "./record_view.ts";
-import { recordFilter, type RecordTest, searchParams } from "./search_terms.ts";
+import { recordFilter, searchParams } from "../../../admin/records/search_terms.ts";
 
 /** The interval of keep-alive events in a stream without records, in milliseconds. */
 const HEARTBEAT_MS = 15_000;
@@ -64,7 +65,7 @@ export const streamRoute = route({
         topic,
         offsets,
         isWhole: query.partition === undefined,
-        accepts: recordFilter(query),
+        accepts: (await recordFilter(query)).matches,
         view: rest.viewFor(sender, query),
         limit: query.limit ?? Infinity,
         isolation: query.isolation,
@@ -134,7 +135,7 @@ export interface StreamOptions {
   readonly offsets: Map<number, number>;
   /** Whether all partitions of the topic are followed, also those that it gets later. */
   readonly isWhole: boolean;
-  readonly accepts: RecordTest;
+  readonly accepts: Filter["matches"];
   readonly view: RecordView;
   readonly limit: number;
   readonly isolation: Isolation;
@@ -219,7 +220,7 @@ export class RecordStream {
     const pieces: Piece[] = [];
     let last = fetched.nextOffset;
     await view.forEach(fetched, (record) => {
-      if (record.offset < from || !accepts(record)) return true;
+      if (record.offset < from || !accepts(record, fetched.partition)) return true;
       pieces.push(`${pieces.length === 0 ? "" : "\n\n"}event: record\ndata: `);
       for (const piece of finish(jsonPieceSteps(view.jsonOf(record, fetched)))) pieces.push(piece);
       if (view.isFull) this.#unsent = fetched;

@@ -11,7 +11,7 @@ import { bytesOf, shownBytes, type ValueFormat } from "../../../../src/http/rest
 import { newRecord, recordJson, recordOf } from "../../../../src/http/rest/records/record_json.ts";
 import { parseExact, printExact } from "../../../../src/core/exact_json.ts";
 import { indexOfBytes } from "../../../../src/core/lists.ts";
-import { recordFilter } from "../../../../src/http/rest/records/search_terms.ts";
+import { recordFilter, type SearchTerms } from "../../../../src/admin/records/search_terms.ts";
 import { InvalidValue, type Json } from "../../../../src/admin/schema.ts";
 
 function shown(bytes: Uint8Array | null, format: ValueFormat): Record<string, unknown> {
@@ -146,14 +146,31 @@ Deno.test("a record for JSON", () => {
   });
 });
 
-Deno.test("all terms of a search must hold", () => {
-  const test = recordFilter({ key: "or", value: "paid", header: "trace=7" });
+Deno.test("all terms of a search must hold", async () => {
+  const testOf = async (terms: SearchTerms) => {
+    const { matches } = await recordFilter(terms);
+    return (one: ReturnType<typeof record>) => matches(one, 0);
+  };
+  const test = await testOf({ key: "or", value: "paid", header: "trace=7" });
   assert.ok(test(record("order-1", `{"state":"paid"}`, { trace: "id 7" })));
   assert.ok(!test(record("order-1", `{"state":"paid"}`, { trace: "id 8" })));
   assert.ok(!test(record(null, `{"state":"paid"}`, { trace: "7" })));
   assert.ok(!test(record("order-1", null, { trace: "7" })));
-  assert.ok(recordFilter({})(record(null, null)));
-  assert.ok(recordFilter({ header: "h" })(record(null, null, { h: null })));
+  assert.ok((await testOf({}))(record(null, null)));
+  assert.ok((await testOf({ header: "h" }))(record(null, null, { h: null })));
+  const text = fc.string({ unit: fc.constantFrom("a", "A", "b", "é", "É"), maxLength: 12 });
+  await fc.assert(
+    fc.asyncProperty(
+      text,
+      text.map((one) => one.slice(0, 3)),
+      fc.boolean(),
+      async (all, value, ignoreCase) => {
+        const expected = ignoreCase ? all.toLowerCase().includes(value.toLowerCase()) : all.includes(value);
+        assert.equal((await testOf({ value, ignoreCase }))(record(null, all)), expected);
+      },
+    ),
+    { numRuns: 1_000 },
+  );
 });
 
 Deno.test("bytes are found where text search finds them", () => {

@@ -12,12 +12,14 @@ import { TextField } from "./fields.tsx";
 
 /** A form in a dialog, which is open while it is rendered. Escape and a button close it. */
 export function FormDialog(
-  { title, action, danger, ready = true, wide, onSubmit, onClose, children }: {
+  { title, action, danger, ready = true, wide, closing = "Cancel", onSubmit, onClose, children }: {
     title: string;
     action: string;
     danger?: boolean;
     ready?: boolean;
     wide?: boolean;
+    /** The label of the button that closes it. */
+    closing?: string;
     /** Submits the form. An error is shown in the dialog, which closes otherwise, unless the result is "stay". */
     onSubmit: () => Promise<void | "stay">;
     onClose: () => void;
@@ -34,6 +36,7 @@ export function FormDialog(
   const problem = useSignal<string | null>(null);
   const submit = async (event: Event) => {
     event.preventDefault();
+    event.stopPropagation();
     if (busy.value || !ready) return;
     busy.value = true;
     problem.value = null;
@@ -52,7 +55,7 @@ export function FormDialog(
         {children}
         {problem.value !== null && <Note tone="bad">{problem.value}</Note>}
         <div class="actions">
-          <button type="button" class="button" onClick={onClose}>Cancel</button>
+          <button type="button" class="button" onClick={onClose}>{closing}</button>
           <button
             type="submit"
             class={`button main-action ${danger ? "danger" : ""}`}
@@ -63,6 +66,32 @@ export function FormDialog(
         </div>
       </form>
     </dialog>
+  );
+}
+
+/** A button that opens a dialog for a change; read-only pages hide it. */
+export function DialogButton(
+  { label, name, look = "", children }: {
+    label: string;
+    /** The name for screen readers, where the label alone is ambiguous. */
+    name?: string;
+    look?: string;
+    children: (close: () => void) => ComponentChildren;
+  },
+) {
+  const isOpen = useSignal(false);
+  return (
+    <>
+      <button
+        type="button"
+        class={`button changes ${look}`}
+        aria-label={name}
+        onClick={() => isOpen.value = true}
+      >
+        {label}
+      </button>
+      {isOpen.value && children(() => isOpen.value = false)}
+    </>
   );
 }
 

@@ -30,7 +30,7 @@ function Field(
 
 export function TextField(
   { label, value, hint, class: look, type = "text", ...input }: FieldProps & {
-    type?: "text" | "number" | "search" | "datetime-local";
+    type?: "text" | "password" | "number" | "search" | "datetime-local";
     placeholder?: string;
     required?: boolean;
     min?: number;

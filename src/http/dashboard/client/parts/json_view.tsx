@@ -1,8 +1,10 @@
 /** @jsxImportSource preact */
 /** The value of a record: pretty where it is JSON, plain where it is text, base64 where it is neither. */
 
+import { useSignal } from "@preact/signals";
+import type { ComponentChildren } from "preact";
 import { visibleLines } from "../../../../core/visible.ts";
-import { isJson, prettyJson } from "../records/json_text.ts";
+import { isJson, prettyJson, type Token } from "../records/json_text.ts";
 
 export function ValueView({ text, base64 }: { text: string | null | undefined; base64: string | undefined }) {
   if (base64 !== undefined) {
@@ -16,11 +18,39 @@ export function ValueView({ text, base64 }: { text: string | null | undefined; b
   if (text === null || text === undefined) return <p class="quiet">null</p>;
   if (text === "") return <p class="quiet">empty</p>;
   if (!isJson(text)) return <pre>{visibleLines(text.replaceAll("\r\n", "\n"))}</pre>;
+  return <pre class="json">{treeOf(prettyJson(text).values())}</pre>;
+}
+
+/** The tokens up to the end of the enclosing object or array. */
+function treeOf(tokens: IterableIterator<Token>): ComponentChildren[] {
+  const parts: ComponentChildren[] = [];
+  for (let next = tokens.next(); !next.done; next = tokens.next()) {
+    const { kind, text } = next.value;
+    if (kind !== "mark") parts.push(<span class={kind}>{visibleLines(text)}</span>);
+    else if (text === "}" || text === "]") break;
+    else if (text === "{" || text === "[") parts.push(<Fold open={text}>{treeOf(tokens)}</Fold>);
+    else parts.push(text);
+  }
+  return parts;
+}
+
+/** An object or array that the user can fold. */
+function Fold({ open, children }: { open: string; children: ComponentChildren[] }) {
+  const isFolded = useSignal(false);
   return (
-    <pre class="json">
-      {prettyJson(text).map(({ kind, text: part }, index) =>
-        kind === "mark" ? part : <span key={index} class={kind}>{visibleLines(part)}</span>
+    <>
+      {children.length > 0 && (
+        <button
+          type="button"
+          class="fold"
+          aria-label={open === "{" ? "Object" : "Array"}
+          aria-expanded={!isFolded.value}
+          onClick={() => isFolded.value = !isFolded.value}
+        />
       )}
-    </pre>
+      {open}
+      {isFolded.value ? "…" : children}
+      {open === "{" ? "}" : "]"}
+    </>
   );
 }

@@ -1,5 +1,7 @@
 /** JSON made readable without reading it as values, so that long numbers keep all their digits. */
 
+import { checkNesting } from "../../../../core/exact_json.ts";
+
 export type TokenKind = "name" | "text" | "number" | "word" | "mark";
 
 /** A token of JSON text; `kind` decides its colour. */
@@ -15,6 +17,7 @@ const lexemes = /"(?:[^"\\]|\\.)*"|-?\d[\d.eE+-]*|true|false|null|[{}[\],:]|\s+/
 export function isJson(text: string): boolean {
   if (text.length > MAX_CHARACTERS || !/^\s*[[{]/.test(text)) return false;
   try {
+    checkNesting(text);
     JSON.parse(text);
     return true;
   } catch {

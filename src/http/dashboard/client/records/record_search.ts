@@ -1,25 +1,70 @@
-/**
- * The state of the records screen: its filter and the records found, by a scan of stored records or by following new
- * ones.
- */
+/** The state of the records screen: its form, and the records that the server's search or stream has found. */
 
-import { signal } from "@preact/signals";
+import { batch, signal } from "@preact/signals";
 import { messageOf } from "../../../../core/errors.ts";
-import { readPage } from "./read_page.ts";
-import { RecordScan } from "./scan.ts";
-import type { ReadAs, StoredRecord } from "./stored_record.ts";
-import { RecordTail } from "./tail.ts";
+import type { SearchResult } from "../../../rest/records/browse.ts";
+import { path, request } from "../api.ts";
+import { type StoredRecord, storedRecord } from "./stored_record.ts";
+import { followTopic } from "./tail.ts";
 
-/** Records to find before a scan pauses. */
-const RECORDS_PER_SCAN = 50;
+/** The number of matches after which a search pauses, and the number in one step of an export. */
+const PAGE = 50;
+const BULK_PAGE = 2_000;
 
 /** All partitions. */
 export const ALL = "all";
 /** Starts with new records. */
 export const FOLLOW = "follow";
 const NEWEST = "newest";
-/** Parameters that the address has unchanged. Times are in the user's time zone here and in UTC there. */
-const terms = ["partition", "from", "offset", "key", "value", "keyAs", "valueAs"] as const;
+/** Fields that the address and REST have unchanged. */
+const TERMS = ["key", "value", "filter", "keyAs", "valueAs"] as const;
+
+type Query = Readonly<Record<string, string>>;
+
+/** How far a search is: records read, and offsets covered of all. */
+export interface Progress {
+  readonly scanned: number;
+  readonly covered: number;
+  readonly total: number;
+  readonly isDone: boolean;
+}
+
+/** The steps of one search on the server. */
+class SearchSteps {
+  progress: Progress | null = null;
+  readonly #address: string;
+  #query: Query;
+
+  constructor(topic: string, query: Query) {
+    this.#address = path("topics", topic, "records");
+    this.#query = { ...query, scan: "1000000" };
+  }
+
+  /** A step that fails or is stopped can be repeated. */
+  async next(limit: number, stop: AbortSignal): Promise<SearchResult["records"]> {
+    const address = `${this.#address}?${new URLSearchParams({ ...this.#query, limit: String(limit) })}`;
+    const { records, continuation, remaining, isDone, ...step } = await request<SearchResult>(
+      "GET",
+      address,
+      undefined,
+      stop,
+    );
+    const { total, scanned } = this.progress ?? { total: step.total, scanned: 0 };
+    this.progress = { scanned: scanned + step.scanned, covered: total - remaining, total, isDone };
+    if (continuation !== undefined) this.#query = { ...this.#query, continuation };
+    return records;
+  }
+}
+
+const byTime = (a: StoredRecord, b: StoredRecord) =>
+  Number(a.timestamp > b.timestamp) - Number(a.timestamp < b.timestamp) || a.partition - b.partition ||
+  a.offset - b.offset;
+
+/** The Unix milliseconds of a local time; null for none. */
+function msOf(local: string): number | null {
+  const ms = new Date(local).getTime();
+  return Number.isNaN(ms) ? null : Math.max(0, ms);
+}
 
 /** A timestamp in the format of inputs for local time; empty for none. */
 function localTime(text: string | null): string {
@@ -33,87 +78,111 @@ export class RecordSearch {
   readonly partition = signal(ALL);
   readonly from = signal(NEWEST);
   readonly offset = signal("0");
+  /** Times are local here, and UTC in the address. */
   readonly time = signal("");
+  readonly until = signal("");
   readonly key = signal("");
   readonly value = signal("");
-  /** Empty for what the records say themselves. */
+  readonly filter = signal("");
+  /** Empty to use the schemas that the records name. */
   readonly keyAs = signal("");
   readonly valueAs = signal("");
 
+  readonly found = signal<readonly StoredRecord[]>([]);
+  /** Null before the first step, and while following. */
+  readonly progress = signal<Progress | null>(null);
+  /** The number of matches that have arrived; null unless following. */
+  readonly arrived = signal<number | null>(null);
   readonly isBusy = signal(false);
   readonly problem = signal<string | null>(null);
-  /** Increases whenever a record was found or checked. */
-  readonly changes = signal(0);
-  readonly #topic: string;
-  #scan: RecordScan | null = null;
-  #tail: RecordTail | null = null;
+  readonly topic: string;
+  /** The query of the last start. */
+  #query: Query = {};
+  #steps: SearchSteps | null = null;
+  #page = PAGE;
   #stop = new AbortController();
 
   /** `query` has the parameters of the address, as {@link inAddress} writes them. */
   constructor(topic: string, query: URLSearchParams) {
-    this.#topic = topic;
-    for (const name of terms) this[name].value = query.get(name) ?? this[name].value;
-    this.time.value = localTime(query.get("time"));
+    this.topic = topic;
+    for (const name of [...TERMS, "partition", "from", "offset"] as const) {
+      this[name].value = query.get(name) ?? this[name].value;
+    }
+    for (const name of ["time", "until"] as const) this[name].value = localTime(query.get(name));
   }
 
-  /** The filter as parameters of the address; null for default values. */
+  /** The form as parameters of the address; null for default values. */
   get inAddress(): Readonly<Record<string, string | null>> {
-    const { from: { value: from }, partition, key, value, offset } = this;
-    const atMs = new Date(this.time.value).getTime();
+    const { from: { value: from }, partition } = this;
+    const utc = (ms: number | null) => ms === null ? null : new Date(ms).toISOString();
     return {
       partition: partition.value === ALL ? null : partition.value,
       from: from === NEWEST ? null : from,
-      offset: from === "offset" ? offset.value : null,
-      time: from === "time" && !Number.isNaN(atMs) ? new Date(atMs).toISOString() : null,
-      key: key.value || null,
-      value: value.value || null,
-      keyAs: this.keyAs.value || null,
-      valueAs: this.valueAs.value || null,
+      offset: from === "offset" ? this.offset.value : null,
+      time: from === "time" ? utc(msOf(this.time.value)) : null,
+      until: from === "time" ? utc(msOf(this.until.value)) : null,
+      ...Object.fromEntries(TERMS.map((name) => [name, this[name].value || null])),
     };
   }
 
-  get found(): readonly StoredRecord[] {
-    return (this.#tail ?? this.#scan)?.found ?? [];
-  }
-
-  get scanned(): number {
-    return (this.#tail ?? this.#scan)?.scanned ?? 0;
-  }
-
-  get isFollowing(): boolean {
-    return this.#tail !== null;
-  }
-
-  /** Whether all records have been scanned. */
-  get isDone(): boolean {
-    return this.#tail === null && this.#scan?.isDone !== false;
-  }
-
-  /** Starts again with the current filter; `count` is the number of partitions. */
-  async start(count: number): Promise<void> {
+  /** Starts again with the current form; each of the `partitions` gets a place on the first page. */
+  async start(partitions: number): Promise<void> {
     this.stop();
-    const { value: chosen } = this.partition;
-    const partitions = chosen === ALL ? Array.from({ length: count }, (_, index) => index) : [Number(chosen)];
-    const terms = { partitions, key: this.key.value, value: this.value.value };
-    this.problem.value = null;
-    this.#scan = null;
-    this.#tail = null;
-    if (this.from.value === FOLLOW) return this.#follow(terms);
-    const readAs = this.#readAs;
-    this.#scan = new RecordScan(
-      { ...terms, from: this.#position, wanted: RECORDS_PER_SCAN },
-      (partition, position, limit) => readPage(this.#topic, partition, position, { limit, readAs }),
-    );
-    await this.resume();
+    const terms = this.#terms;
+    const isFollowing = this.from.value === FOLLOW;
+    batch(() => {
+      this.found.value = [];
+      this.progress.value = null;
+      this.arrived.value = isFollowing ? 0 : null;
+    });
+    this.#query = { ...terms, ...this.#range };
+    this.#page = Math.min(BULK_PAGE, Math.max(PAGE, this.partition.value === ALL ? partitions : 0));
+    this.#steps = isFollowing ? null : new SearchSteps(this.topic, this.#query);
+    await (isFollowing ? this.#run((stop) => this.#follow(terms, stop)) : this.resume());
   }
 
-  /** Looks further. */
-  async resume(): Promise<void> {
+  /** Searches until the next page of matches is full, the end is reached, or the user stops it. */
+  resume(): Promise<void> {
+    const steps = this.#steps!;
+    const sign = this.#query["order"] === NEWEST ? -1 : 1;
+    return this.#run(async (stop) => {
+      for (let missing = this.#page; missing > 0 && steps.progress?.isDone !== true;) {
+        const records = await steps.next(missing, stop);
+        if (steps !== this.#steps) return;
+        missing -= records.length;
+        batch(() => {
+          this.progress.value = steps.progress;
+          if (records.length === 0) return;
+          this.found.value = [...this.found.value, ...records.map(storedRecord)].sort((a, b) =>
+            sign * byTime(a, b)
+          );
+        });
+      }
+    });
+  }
+
+  /** Stops the search; the records found stay. */
+  stop(): void {
+    this.#stop.abort();
+    this.isBusy.value = false;
+  }
+
+  /** Repeats the last search up to the present end, in the order of the offsets. */
+  async *allMatches(
+    stop: AbortSignal,
+  ): AsyncGenerator<Pick<SearchResult, "records"> & { readonly progress: Progress }> {
+    const steps = new SearchSteps(this.topic, { ...this.#query, order: "partition" });
+    while (steps.progress?.isDone !== true) {
+      yield { records: await steps.next(BULK_PAGE, stop), progress: steps.progress! };
+    }
+  }
+
+  async #run(work: (stop: AbortSignal) => Promise<void>): Promise<void> {
     const { signal } = this.#stop = new AbortController();
     this.isBusy.value = true;
     this.problem.value = null;
     try {
-      await this.#scan?.run(signal, () => !signal.aborted && this.changes.value++);
+      await work(signal);
     } catch (error) {
       if (!signal.aborted) this.problem.value = messageOf(error);
     } finally {
@@ -121,39 +190,37 @@ export class RecordSearch {
     }
   }
 
-  /** Stops the scan; the records found stay. */
-  stop(): void {
-    this.#stop.abort();
-    this.#tail?.close();
-    this.isBusy.value = false;
-  }
-
-  #follow(
-    terms: { readonly partitions: readonly number[]; readonly key: string; readonly value: string },
-  ): void {
-    this.isBusy.value = true;
-    this.#tail = new RecordTail({
-      ...terms,
-      topic: this.#topic,
-      readAs: this.#readAs,
-      onRecords: () => this.changes.value++,
-      onProblem: (words) => {
-        this.problem.value = words;
-        this.isBusy.value = false;
-      },
+  async #follow(terms: Query, stop: AbortSignal): Promise<void> {
+    // Browsers hide the reason why a stream was refused; an empty search shows it.
+    await new SearchSteps(this.topic, { ...terms, from: "latest" }).next(1, stop);
+    await new Promise((resolve, reject) => {
+      stop.addEventListener("abort", resolve);
+      const onRecords = (newest: readonly StoredRecord[], count: number) =>
+        batch(() => [this.found.value, this.arrived.value] = [newest, count]);
+      followTopic(
+        { topic: this.topic, terms, onRecords, onProblem: (reason) => reject(new Error(reason)) },
+        stop,
+      );
     });
-    this.changes.value++;
   }
 
-  get #readAs(): ReadAs {
-    const chosen = Object.entries({ keyAs: this.keyAs.value, valueAs: this.valueAs.value });
-    return Object.fromEntries(chosen.filter(([, type]) => type !== ""));
+  get #terms(): Query {
+    const { value: partition } = this.partition;
+    const terms = TERMS.filter((name) => this[name].value !== "").map((name) => [name, this[name].value]);
+    return { ...Object.fromEntries(terms), ignoreCase: "true", ...partition !== ALL && { partition } };
   }
 
-  get #position(): string {
-    if (this.from.value === "offset") return this.offset.value === "" ? "0" : this.offset.value;
-    if (this.from.value !== "time") return this.from.value;
-    const atMs = new Date(this.time.value).getTime();
-    return Number.isNaN(atMs) ? "earliest" : `@${atMs}`;
+  get #range(): Query {
+    const { value: from } = this.from;
+    if (from === NEWEST) return { order: NEWEST };
+    if (from !== "time") {
+      return { order: "oldest", from: from === "offset" ? this.offset.value || "0" : "earliest" };
+    }
+    const [since, until] = [msOf(this.time.value), msOf(this.until.value)];
+    return {
+      order: "oldest",
+      ...since !== null && { since: String(since) },
+      ...until !== null && { until: String(until) },
+    };
   }
 }

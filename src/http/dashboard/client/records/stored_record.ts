@@ -1,64 +1,69 @@
 /** Converts records of the REST interface for the screen. */
 
-import { longOf, printExact } from "../../../../core/exact_json.ts";
+import { isFields, longOf, parseExact, printExact } from "../../../../core/exact_json.ts";
+import type { RecordJson } from "../../../rest/records/record_json.ts";
 
-/** The types that keys and values are read as; the parameters of a request. */
-export type ReadAs = Readonly<Record<string, string>>;
+export type UsedSchema = NonNullable<RecordJson["valueSchema"]>;
 
-/** The schema that a key or value was written with. */
-export interface UsedSchema {
-  readonly type: string;
-  readonly id: number;
-  readonly subject: string;
-  readonly version: number;
-}
-
-interface RecordFields {
-  readonly partition: number;
-  readonly offset: number;
-  readonly key?: string | null;
-  readonly keyBase64?: string;
-  readonly keySchema?: UsedSchema;
+export interface Header {
+  readonly key: string;
   readonly value?: string | null;
   readonly valueBase64?: string;
-  readonly valueSchema?: UsedSchema;
-  /** Why it is not decoded, or what is odd in it. */
-  readonly keyProblem?: string;
-  readonly valueProblem?: string;
-  readonly headers: readonly {
-    readonly key: string;
-    readonly value?: string | null;
-    readonly valueBase64?: string;
-  }[];
 }
 
-/** A record in a response; its numbers keep all digits. */
-export interface AnsweredRecord extends RecordFields {
-  readonly timestamp: unknown;
-  readonly decodedKey?: unknown;
-  readonly decodedValue?: unknown;
-}
-
-export interface StoredRecord extends RecordFields {
-  /** As a bigint where a number does not have all its digits. */
-  readonly timestamp: number | bigint;
-  /** What schemas make of the key and the value, as JSON text. */
+/** A record in the format `text`. */
+export type StoredRecord = Omit<RecordJson, "key" | "value" | "headers" | "decodedKey" | "decodedValue"> & {
+  readonly key?: string | null;
+  readonly value?: string | null;
+  readonly headers: readonly Header[];
+  /** The decoded key and value, as JSON text. */
   readonly decodedKey?: string;
   readonly decodedValue?: string;
-}
+};
 
-export function storedRecord(
-  { timestamp, decodedKey, decodedValue, ...fields }: AnsweredRecord,
-): StoredRecord {
+export function storedRecord({ timestamp, decodedKey, decodedValue, ...fields }: RecordJson): StoredRecord {
   return {
-    ...fields,
+    ...fields as unknown as StoredRecord,
     timestamp: longOf(timestamp) ?? -1,
     ...(decodedKey === undefined ? {} : { decodedKey: printExact(decodedKey) }),
     ...(decodedValue === undefined ? {} : { decodedValue: printExact(decodedValue) }),
   };
 }
 
-/** What its schema makes of the key or the value; undefined without one. */
+/** The decoded key or value; undefined without a schema or type. */
 export function decodedOf(record: StoredRecord, part: "key" | "value"): string | undefined {
   return part === "key" ? record.decodedKey : record.decodedValue;
+}
+
+/** The key or value as text: decoded, as stored, or else in base64; null for none. */
+export function textOf(record: StoredRecord, part: "key" | "value"): string | null {
+  const base64 = record[`${part}Base64`];
+  return decodedOf(record, part) ?? (base64 === undefined ? record[part] ?? null : `base64 ${base64}`);
+}
+
+/** The paths in a list such as `value.total, headers.trace`. */
+export function columnsIn(text: string): string[] {
+  return [...new Set(text.split(",").map((one) => one.trim()).filter((one) => one !== ""))];
+}
+
+/** The field at a path as text; empty when it is missing. A path without `key.` or `headers.` is in the value. */
+export function fieldOf(record: StoredRecord, path: string): string {
+  const [, part = "value", rest = ""] = /^(?:(key|value|headers)\.)?(.*)$/s.exec(path)!;
+  if (part === "headers") {
+    const header = record.headers.findLast(({ key }) => key === rest);
+    return header?.value ?? header?.valueBase64 ?? "";
+  }
+  let value: unknown;
+  try {
+    value = parseExact(textOf(record, part as "key" | "value") ?? "");
+  } catch {
+    return "";
+  }
+  for (const name of rest.replaceAll(/\[(\d+)\]/g, ".$1").split(".")) {
+    const hasFields = isFields(value) || Array.isArray(value);
+    value = hasFields && Object.hasOwn(value as object, name)
+      ? (value as Record<string, unknown>)[name]
+      : undefined;
+  }
+  return value === undefined ? "" : typeof value === "string" ? value : printExact(value);
 }

@@ -1,59 +1,48 @@
-/** Follows a topic: the newest records as they come, first the newest. */
+/** Follows a topic: the matching records as they arrive, the newest first. */
 
 import { parseExact } from "../../../../core/exact_json.ts";
+import type { RecordJson } from "../../../rest/records/record_json.ts";
 import { here, path } from "../api.ts";
-import { matcher, type ScanOptions } from "./scan.ts";
-import { type AnsweredRecord, type ReadAs, type StoredRecord, storedRecord } from "./stored_record.ts";
+import { type StoredRecord, storedRecord } from "./stored_record.ts";
 
-/** Records that are kept; older ones make room. */
+/** The number of records that are kept. */
 const MAX_KEPT = 200;
 /** How often the page shows new records, in milliseconds: a busy topic has more than anybody can read. */
 const UPDATE_INTERVAL_MS = 250;
 
-export interface TailOptions extends Pick<ScanOptions, "partitions" | "key" | "value"> {
+export interface TailOptions {
   readonly topic: string;
-  readonly readAs: ReadAs;
-  /** Called when records have arrived. */
-  onRecords(): void;
+  /** The search terms, as REST takes them. */
+  readonly terms: Readonly<Record<string, string>>;
+  onRecords(newest: readonly StoredRecord[], count: number): void;
   /** Called with the reason when the stream ends unexpectedly. */
-  onProblem(words: string): void;
+  onProblem(reason: string): void;
 }
 
-export class RecordTail {
-  readonly found: StoredRecord[] = [];
-  /** How many records came in all. */
-  scanned = 0;
-  readonly #source: EventSource;
-  #timer: ReturnType<typeof setTimeout> | undefined;
-
-  constructor({ topic, partitions, readAs, onRecords, onProblem, ...filter }: TailOptions) {
-    const isWanted = matcher(filter);
-    const query = new URLSearchParams({ from: "latest", partition: partitions.join(","), ...readAs });
-    const source = this.#source = new EventSource(here(`${path("topics", topic)}/stream?${query}`));
-    source.addEventListener("record", (event) => {
-      const record = storedRecord(parseExact((event as MessageEvent<string>).data) as AnsweredRecord);
-      this.scanned++;
-      if (isWanted(record)) this.found.unshift(record);
-      if (this.found.length > MAX_KEPT) this.found.pop();
-      this.#timer ??= setTimeout(() => {
-        this.#timer = undefined;
-        onRecords();
-      }, UPDATE_INTERVAL_MS);
-    });
-    source.addEventListener("problem", (event) => {
-      const { detail } = JSON.parse((event as MessageEvent<string>).data) as { detail?: string };
-      this.close();
-      onProblem(detail ?? "The stream ended.");
-    });
-    source.onerror = () => {
-      if (source.readyState === EventSource.CLOSED) {
-        onProblem("The broker does not let this topic be followed now.");
-      }
-    };
-  }
-
-  close(): void {
-    clearTimeout(this.#timer);
-    this.#source.close();
-  }
+/** Follows the topic until `stop` aborts. */
+export function followTopic({ topic, terms, onRecords, onProblem }: TailOptions, stop: AbortSignal): void {
+  const source = new EventSource(here(`${path("topics", topic)}/stream?${new URLSearchParams(terms)}`));
+  const newest: StoredRecord[] = [];
+  let count = 0;
+  let timer: ReturnType<typeof setTimeout> | undefined;
+  stop.addEventListener("abort", () => {
+    clearTimeout(timer);
+    source.close();
+  });
+  source.addEventListener("record", (event) => {
+    count++;
+    newest.unshift(storedRecord(parseExact((event as MessageEvent<string>).data) as RecordJson));
+    if (newest.length > MAX_KEPT) newest.pop();
+    timer ??= setTimeout(() => {
+      timer = undefined;
+      onRecords([...newest], count);
+    }, UPDATE_INTERVAL_MS);
+  });
+  source.addEventListener("problem", (event) => {
+    source.close();
+    onProblem((JSON.parse((event as MessageEvent<string>).data) as { detail: string }).detail);
+  });
+  source.onerror = () => {
+    if (source.readyState === EventSource.CLOSED) onProblem("The server refused to follow this topic.");
+  };
 }

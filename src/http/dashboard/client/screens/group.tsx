@@ -160,10 +160,15 @@ export function Group() {
   return (
     <>
       <PageHead title={groupId} crumb={crumb} lead={lead}>
-        <button type="button" class="button" disabled={isBusy} onClick={() => dialog.value = "reset"}>
+        <button type="button" class="button changes" disabled={isBusy} onClick={() => dialog.value = "reset"}>
           Move positions
         </button>
-        <button type="button" class="button danger" disabled={isBusy} onClick={() => dialog.value = "delete"}>
+        <button
+          type="button"
+          class="button changes danger"
+          disabled={isBusy}
+          onClick={() => dialog.value = "delete"}
+        >
           Delete
         </button>
       </PageHead>

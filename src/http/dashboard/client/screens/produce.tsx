@@ -8,6 +8,8 @@ import { path, request } from "../api.ts";
 import { FormDialog } from "../parts/dialog.tsx";
 import { Note } from "../parts/basics.tsx";
 import { Check, Choice, TextArea, TextField } from "../parts/fields.tsx";
+import type { Header } from "../records/stored_record.ts";
+import { hasRegistry } from "../state/live.ts";
 import { useAnswer } from "../state/answer.ts";
 import type { TopicView } from "../state/view.ts";
 
@@ -16,19 +18,17 @@ interface Stored {
   readonly offset: number | null;
 }
 
-interface Header {
-  readonly key: string;
-  readonly value: string;
-}
-
 /** Names and values, as many as one likes; a name may be there several times. */
-function HeaderFields({ headers }: { headers: Signal<readonly Header[]> }) {
-  const change = (at: number, part: Partial<Header>) =>
-    headers.value = headers.value.map((one, index) => index === at ? { ...one, ...part } : one);
+export function HeaderFields({ headers }: { headers: Signal<readonly Header[]> }) {
+  const change = (at: number, part: "key" | "value", text: string) =>
+    headers.value = headers.value.map((one, index) => {
+      const field = part === "value" && one.valueBase64 !== undefined ? "valueBase64" : part;
+      return index === at ? { ...one, [field]: text } : one;
+    });
   return (
     <fieldset class="field">
       <legend class="label">Headers</legend>
-      {headers.value.map(({ key, value }, index) => (
+      {headers.value.map(({ key, value, valueBase64 }, index) => (
         <div key={index} class="header-row">
           {(["key", "value"] as const).map((part) => (
             <input
@@ -38,8 +38,9 @@ function HeaderFields({ headers }: { headers: Signal<readonly Header[]> }) {
               spellcheck={false}
               aria-label={`${part === "key" ? "Name" : "Value"} of header ${index + 1}`}
               placeholder={part === "key" ? "name" : "value"}
-              value={part === "key" ? key : value}
-              onInput={(event) => change(index, { [part]: event.currentTarget.value })}
+              value={part === "key" ? key : value ?? valueBase64 ?? ""}
+              title={part === "value" && valueBase64 !== undefined ? "Base64" : undefined}
+              onInput={(event) => change(index, part, event.currentTarget.value)}
             />
           ))}
           <button
@@ -66,7 +67,7 @@ function HeaderFields({ headers }: { headers: Signal<readonly Header[]> }) {
 }
 
 /** The value for a schema. Throws when it is not JSON. */
-function jsonOf(text: string): unknown {
+export function jsonOf(text: string): unknown {
   try {
     return parseExact(text);
   } catch (error) {
@@ -78,7 +79,7 @@ export function ProduceDialog({ topic, onClose }: { topic: TopicView; onClose: (
   const subject = `${topic.name}-value`;
   // If this fails, values are sent as typed.
   const { answer: subjects } = useAnswer<readonly string[]>(
-    `/subjects?${new URLSearchParams({ subjectPrefix: subject })}`,
+    hasRegistry.value ? `/subjects?${new URLSearchParams({ subjectPrefix: subject })}` : null,
   );
   const hasSchema = subjects?.includes(subject) === true;
   const usesSchema = useSignal(true);

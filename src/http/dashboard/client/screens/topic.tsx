@@ -13,7 +13,7 @@ import { groupViews, type TopicView, topicViews } from "../state/view.ts";
 import { OpenTransactions } from "./open_transactions.tsx";
 import { PartitionTable, RemoteFailures } from "./partition_table.tsx";
 import { ProduceDialog } from "./produce.tsx";
-import { Records } from "./records.tsx";
+import { Records } from "../records/records.tsx";
 import { TopicConfigs } from "./topic_configs.tsx";
 import { TopicHealth } from "./topics.tsx";
 
@@ -86,11 +86,13 @@ export function Topic() {
   return (
     <>
       <PageHead title={name} crumb={crumb} lead={<TopicHealth topic={topic} />}>
-        <button type="button" class="button" onClick={() => dialog.value = "produce"}>Send a record</button>
+        <button type="button" class="button changes" onClick={() => dialog.value = "produce"}>
+          Send a record
+        </button>
         {!topic.isInternal && (
           <button
             type="button"
-            class="button danger"
+            class="button changes danger"
             onClick={() => dialog.value = "delete"}
           >
             Delete

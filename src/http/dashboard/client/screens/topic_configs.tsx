@@ -120,7 +120,7 @@ function ConfigTable(
             !config.isReadOnly && (
               <button
                 type="button"
-                class="button compact"
+                class="button changes compact"
                 aria-label={`Change ${config.name}`}
                 onClick={() => edit(config)}
               >
@@ -159,7 +159,9 @@ export function TopicConfigs({ topic }: { topic: TopicView }) {
       {growing.value && <MorePartitions topic={topic} onClose={() => growing.value = false} />}
       <div class="row end">
         <TextField label="Find" type="search" value={filter} placeholder="part of a name" class="grow" />
-        <button type="button" class="button" onClick={() => growing.value = true}>More partitions</button>
+        <button type="button" class="button changes" onClick={() => growing.value = true}>
+          More partitions
+        </button>
       </div>
       <Panel flush>
         {shown.length === 0

@@ -78,7 +78,7 @@ export function Topics() {
   return (
     <>
       <PageHead title="Topics" lead={`${withInternal("topic", all)}.`}>
-        <button type="button" class="button main-action" onClick={() => creating.value = true}>
+        <button type="button" class="button changes main-action" onClick={() => creating.value = true}>
           Create a topic
         </button>
       </PageHead>

@@ -19,6 +19,8 @@ export const connection = signal<Connection>("connecting");
 /** The error while `sluice dashboard` cannot reach its cluster. */
 export const problem = signal<string | null>(null);
 export const session = signal<Session>({ demo: false });
+/** Whether the cluster has a schema registry that this page can use; false until the session is loaded. */
+export const hasRegistry = signal(false);
 export const layout = signal<Layout | null>(null);
 export const pulse = signal<Pulse | null>(null);
 export const groups = signal<readonly GroupPicture[] | null>(null);
@@ -136,7 +138,9 @@ async function loadPast(): Promise<void> {
 export async function loadSession(): Promise<void> {
   try {
     const response = await fetch(here("/dashboard/session"));
-    if (response.ok) session.value = await response.json() as Session;
+    if (!response.ok) return;
+    session.value = await response.json() as Session;
+    hasRegistry.value = session.value.remote?.hasRegistry ?? true;
   } catch {
     // The stream shows that the server is gone; only the laboratory is missing.
   }

@@ -2,20 +2,19 @@
 /** Records in rows; one opens to show everything of it. */
 
 import { useSignal } from "@preact/signals";
+import { useMemo } from "preact/hooks";
 import { visible, visibleLines } from "../../../../core/visible.ts";
 import { count, timestamp } from "../format.ts";
 import { hrefOf, route } from "../state/route.ts";
 import { headsOf, Table } from "../parts/table.tsx";
-import { decodedOf, type StoredRecord } from "../records/stored_record.ts";
+import { columnsIn, fieldOf, type StoredRecord, textOf } from "./stored_record.ts";
+import { SendAgainDialog } from "./send_again.tsx";
 import { RecordPart } from "./record_part.tsx";
 
 const PREVIEW = 160;
 
-/** How a key or value begins: as its schema shows it, or else as text or in base64. */
-function preview(record: StoredRecord, part: "key" | "value"): string {
-  const base64 = record[`${part}Base64`];
-  const stored = base64 === undefined ? record[part] ?? "null" : `base64 ${base64}`;
-  return visibleLines((decodedOf(record, part) ?? stored).slice(0, PREVIEW).replaceAll("\r\n", "\n"));
+function preview(text: string | null): string {
+  return visibleLines((text ?? "null").slice(0, PREVIEW).replaceAll("\r\n", "\n"));
 }
 
 /** Whether a click was meant for the row: not for a button in it, and not to mark text that is to be copied. */
@@ -30,7 +29,8 @@ function linkTo({ partition, offset }: StoredRecord): string {
   return hrefOf(route.value.path, query);
 }
 
-function RecordRows({ record }: { record: StoredRecord }) {
+function RecordRows({ record, paths }: { record: StoredRecord; paths: readonly string[] }) {
+  const isSending = useSignal(false);
   const open = useSignal(false);
   const toggle = () => open.value = !open.value;
   const { partition, offset, headers } = record;
@@ -51,17 +51,26 @@ function RecordRows({ record }: { record: StoredRecord }) {
         <td class="number partition">{partition}</td>
         <td class="number">{count(offset)}</td>
         <td class="time">{timestamp(record.timestamp)}</td>
-        <td class="mono clip key">{preview(record, "key")}</td>
-        <td class="mono clip value">{preview(record, "value")}</td>
+        <td class="mono clip key">{preview(textOf(record, "key"))}</td>
+        {paths.map((path) => (
+          <td key={path} class="mono clip" data-field={path}>{preview(fieldOf(record, path))}</td>
+        ))}
+        <td class="mono clip value">{preview(textOf(record, "value"))}</td>
       </tr>
       {open.value && (
         <tr class="detail">
-          <td colSpan={6}>
+          <td colSpan={6 + paths.length}>
             <div class="stack">
               <p class="quiet small">
                 Partition {partition}, offset {count(offset)}, {timestamp(record.timestamp)} ·{" "}
                 <a href={linkTo(record)}>link to this record</a>
               </p>
+              <div class="changes">
+                <button type="button" class="button compact" onClick={() => isSending.value = true}>
+                  Send again
+                </button>
+              </div>
+              {isSending.value && <SendAgainDialog record={record} onClose={() => isSending.value = false} />}
               <RecordPart record={record} part="value" />
               <RecordPart record={record} part="key" />
               {headers.length > 0 && (
@@ -93,17 +102,21 @@ const heads = [
   { head: "Offset", class: "number" },
   { head: "Time" },
   { head: "Key" },
-  { head: "Value" },
 ];
 
-export function RecordTable({ records }: { records: readonly StoredRecord[] }) {
+/** Rows are only drawn again when their record or the columns change, so that long lists stay smooth. */
+function CachedRows({ record, columns }: { record: StoredRecord; columns: string }) {
+  return useMemo(() => <RecordRows record={record} paths={columnsIn(columns)} />, [record, columns]);
+}
+
+/** `columns` lists the paths of fields to show, separated by commas. */
+export function RecordTable({ records, columns }: { records: readonly StoredRecord[]; columns: string }) {
+  const fields = columnsIn(columns).map((head) => ({ head }));
   return (
-    <Table
-      label="Records"
-      class="records"
-      heads={headsOf(heads)}
-    >
-      {records.map((record) => <RecordRows key={`${record.partition}/${record.offset}`} record={record} />)}
+    <Table label="Records" class="records" heads={headsOf([...heads, ...fields, { head: "Value" }])}>
+      {records.map((record) => (
+        <CachedRows key={`${record.partition}/${record.offset}`} record={record} columns={columns} />
+      ))}
     </Table>
   );
 }

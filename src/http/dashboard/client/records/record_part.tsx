@@ -5,10 +5,14 @@ import { visible } from "../../../../core/visible.ts";
 import { path } from "../api.ts";
 import { Note } from "../parts/basics.tsx";
 import { ValueView } from "../parts/json_view.tsx";
-import { decodedOf, type StoredRecord, type UsedSchema } from "../records/stored_record.ts";
+import { decodedOf, type StoredRecord, type UsedSchema } from "./stored_record.ts";
 import { useAnswer } from "../state/answer.ts";
 
-const TYPES: Readonly<Record<string, string>> = { AVRO: "Avro", JSON: "JSON Schema", PROTOBUF: "Protobuf" };
+export const SCHEMA_TYPES: Readonly<Record<string, string>> = {
+  AVRO: "Avro",
+  JSON: "JSON Schema",
+  PROTOBUF: "Protobuf",
+};
 
 export function RecordPart({ record, part }: { record: StoredRecord; part: "key" | "value" }) {
   const title = part === "key" ? "Key" : "Value";
@@ -36,13 +40,16 @@ export function RecordPart({ record, part }: { record: StoredRecord; part: "key"
 function SchemaView(
   { schema: { type, id, subject, version }, title }: { schema: UsedSchema; title: string },
 ) {
-  const address = `${path("subjects", subject, "versions", version)}?deleted=true`;
+  const address = subject === undefined || version === undefined
+    ? path("schemas", "ids", id)
+    : `${path("subjects", subject, "versions", version)}?deleted=true`;
   const { answer, problem } = useAnswer<{ readonly schema: string }>(address);
   return (
     <div>
       <h3>{title}</h3>
       <p class="quiet small">
-        <span class="mono">{subject}</span>, version {version} · {TYPES[type] ?? type} · id {id}
+        <span class="mono">{visible(subject ?? "")}</span>
+        {version !== undefined && `, version ${version}`} · {SCHEMA_TYPES[type] ?? type} · id {id}
       </p>
       {problem && <p class="quiet">{problem}</p>}
       {answer && <ValueView text={answer.schema} base64={undefined} />}

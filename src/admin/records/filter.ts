@@ -1,0 +1,292 @@
+/**
+ * The filter language of the dashboard, REST and `sluice consume`: a subset of JavaScript's expressions over one record.
+ * jsep parses a filter, and each node becomes a closure; nothing is evaluated as code, and the work is bounded.
+ */
+
+import arrow from "@jsep-plugin/arrow";
+import regex from "@jsep-plugin/regex";
+import jsep from "jsep";
+import { messageOf, UsageError } from "../../core/errors.ts";
+import { parseMoment } from "../../core/moment.ts";
+import type { ReadableRecord } from "../../registry/readable_records.ts";
+import {
+  fieldOf,
+  hasElement,
+  numberOf,
+  operators,
+  plain,
+  primitive,
+  Scope,
+  textMethods,
+} from "./filter_values.ts";
+
+jsep.plugins.register(arrow, regex);
+
+const MAX_LENGTH = 2_000;
+/** The most instructions of a regular expression, and the cost of each for one character. */
+const MAX_PATTERN_SIZE = 1_000;
+const PATTERN_COST = 4;
+/** The cost of one element of an array, for each character of the filter. */
+const ELEMENT_COST = 2;
+
+export interface Filter {
+  /** Throws {@link UsageError} for a record that is too expensive to test. */
+  matches(record: ReadableRecord, partition: number): boolean;
+  /** The key that every match has, when the filter says `key == "..."`; otherwise null. */
+  readonly exactKey: string | null;
+}
+
+type Node = jsep.Expression;
+type Evaluate = (scope: Scope) => unknown;
+type Patterns = typeof import("re2js").RE2JS;
+
+const variables: Readonly<Record<string, Evaluate>> = {
+  key: (scope) => scope.key,
+  value: (scope) => scope.value,
+  headers: (scope) => scope.headers,
+  timestamp: (scope) => scope.record.timestamp,
+  partition: (scope) => scope.partition,
+  offset: (scope) => scope.record.offset,
+  undefined: () => undefined,
+};
+
+const invalid = (reason: string) => new UsageError(`invalid filter: ${reason}`);
+
+function lookUp<T>(
+  table: Readonly<Record<string, T>>,
+  name: string,
+  what: string,
+  more: readonly string[] = [],
+): T {
+  if (Object.hasOwn(table, name)) return table[name]!;
+  throw invalid(`unknown ${what} "${name}"; expected one of ${[...Object.keys(table), ...more].join(" ")}`);
+}
+
+/** Throws {@link UsageError} for a text that is not in the language. */
+export async function parseFilter(text: string): Promise<Filter> {
+  if (text.length > MAX_LENGTH) {
+    throw invalid(`it has ${text.length} characters; expected at most ${MAX_LENGTH}`);
+  }
+  let root: Node;
+  try {
+    root = jsep(text);
+  } catch (error) {
+    throw invalid(`${messageOf(error)}${/[^=!<>]=[^=>]/.test(text) ? "; == compares" : ""}`);
+  }
+  const patterns = text.includes("/") ? (await import("re2js")).RE2JS : null;
+  const evaluate = new Compiler(patterns, text.length).compile(root);
+  const isExact = /\d{16}|%/.test(text);
+  return {
+    matches: (record, partition) => Boolean(evaluate(new Scope(record, partition, isExact))),
+    exactKey: exactKeyOf(root),
+  };
+}
+
+function exactKeyOf(node: Node): string | null {
+  if (node.type !== "BinaryExpression") return null;
+  const { operator, left, right } = node as jsep.BinaryExpression;
+  if (operator === "&&") return exactKeyOf(left) ?? exactKeyOf(right);
+  const [name, literal] = left.type === "Identifier" ? [left, right] : [right, left];
+  const isKey = /^===?$/.test(operator) && name["name"] === "key" && typeof literal["value"] === "string";
+  return isKey ? literal["value"] as string : null;
+}
+
+/** jsep knows few escapes, and drops the backslash of the others. */
+function textOfLiteral(raw: string): string {
+  const simple: Readonly<Record<string, string>> = {
+    n: "\n",
+    r: "\r",
+    t: "\t",
+    b: "\b",
+    f: "\f",
+    v: "\v",
+    0: "\0",
+  };
+  return raw.slice(1, -1).replaceAll(
+    /\\(?:x([\da-fA-F]{2})|u([\da-fA-F]{4})|u\{(10[\da-fA-F]{4}|[\da-fA-F]{1,5})\}|(.))/gs,
+    (_, x?: string, u?: string, braced?: string, other?: string) =>
+      other === undefined ? String.fromCodePoint(parseInt((x ?? u ?? braced)!, 16)) : simple[other] ?? other,
+  );
+}
+
+class Compiler {
+  readonly #patterns: Patterns | null;
+  readonly #elementCost: number;
+  /** The parameters of the enclosing arrow functions. */
+  readonly #parameters: string[] = [];
+
+  constructor(patterns: Patterns | null, filterLength: number) {
+    this.#patterns = patterns;
+    this.#elementCost = ELEMENT_COST * filterLength;
+  }
+
+  compile(node: Node): Evaluate {
+    switch (node.type) {
+      case "Literal":
+        return this.#literal(node as jsep.Literal);
+      case "Identifier":
+        return this.#variable((node as jsep.Identifier).name);
+      case "MemberExpression":
+        return this.#member(node as jsep.MemberExpression);
+      case "CallExpression":
+        return this.#call(node as jsep.CallExpression);
+      case "UnaryExpression":
+        return this.#unary(node as jsep.UnaryExpression);
+      case "BinaryExpression":
+        return this.#binary(node as jsep.BinaryExpression);
+      case "ConditionalExpression": {
+        const { test, consequent, alternate } = node as jsep.ConditionalExpression;
+        const [condition, yes, no] = [this.compile(test), this.compile(consequent), this.compile(alternate)];
+        return (scope) => condition(scope) ? yes(scope) : no(scope);
+      }
+      case "ArrayExpression": {
+        const elements = (node as jsep.ArrayExpression).elements.map((one) =>
+          this.compile(one ?? { type: "Hole" })
+        );
+        return (scope) => elements.map((element) => element(scope));
+      }
+      case "Compound":
+        throw invalid("expected one expression; && and || combine conditions");
+      default:
+        throw invalid(`unsupported syntax: ${node.type}`);
+    }
+  }
+
+  #literal({ value, raw }: jsep.Literal): Evaluate {
+    if (value instanceof RegExp) throw invalid(`a regular expression needs a test, as in ${raw}.test(key)`);
+    const constant = typeof value === "number"
+      ? numberOf(raw)
+      : typeof value === "string"
+      ? textOfLiteral(raw)
+      : value;
+    return () => constant;
+  }
+
+  #variable(name: string): Evaluate {
+    const depth = this.#parameters.lastIndexOf(name);
+    return depth < 0 ? lookUp(variables, name, "name") : (scope) => scope.elements[depth];
+  }
+
+  #member({ object, property, computed }: jsep.MemberExpression): Evaluate {
+    const owner = this.compile(object);
+    const name: Evaluate = computed ? this.compile(property) : () => property["name"];
+    return (scope) => fieldOf(owner(scope), name(scope));
+  }
+
+  #unary({ operator, argument }: jsep.UnaryExpression): Evaluate {
+    const operand = this.compile(argument);
+    return lookUp<Evaluate>(
+      {
+        "!": (scope) => !operand(scope),
+        "-": (scope) => -primitive(operand(scope)),
+        "+": (scope) => Number(primitive(operand(scope))),
+      },
+      operator,
+      "operator",
+    );
+  }
+
+  #binary(node: jsep.BinaryExpression): Evaluate {
+    const [left, right] = [this.compile(node.left), this.compile(node.right)];
+    if (node.operator === "&&") return (scope) => left(scope) && right(scope);
+    if (node.operator === "||") return (scope) => left(scope) || right(scope);
+    if (node.operator === "??") return (scope) => left(scope) ?? right(scope);
+    const operate = lookUp(operators, node.operator, "operator", ["&&", "||", "??"]);
+    return (scope) => {
+      const [a, b] = [left(scope), right(scope)];
+      if (typeof a === "string") scope.spend(a.length);
+      if (typeof b === "string") scope.spend(b.length);
+      return operate(primitive(a), primitive(b));
+    };
+  }
+
+  #call({ callee, arguments: given }: jsep.CallExpression): Evaluate {
+    if (callee.type !== "MemberExpression" || callee["computed"]) {
+      throw invalid('only methods can be called, as in key.startsWith("eu-")');
+    }
+    const { object, property } = callee as jsep.MemberExpression;
+    const name = String(property["name"]);
+    const isSpecial = ["some", "every", "test", "parse"].includes(name);
+    const method = isSpecial
+      ? null
+      : lookUp(textMethods, name, "method", ["some", "every", "test", "Date.parse"]);
+    const expected = method === null ? 1 : method.length - 1;
+    if (given.length !== expected) {
+      throw invalid(`${name} has ${given.length} arguments; expected ${expected}`);
+    }
+    if (name === "parse") return this.#time(object, given[0]!);
+    if (name === "test") return this.#test(object, given[0]!);
+    const owner = this.compile(object);
+    if (method === null) return this.#quantifier(name as "some" | "every", owner, given[0]!);
+    const argument = expected === 0 ? () => "" : this.compile(given[0]!);
+    return (scope) => {
+      const value = owner(scope);
+      if (name === "includes" && Array.isArray(value)) {
+        scope.spend(value.length * ELEMENT_COST);
+        return hasElement(value, argument(scope));
+      }
+      const [text, part] = [scope.textOf(value), scope.textOf(argument(scope))];
+      return text === null || part === null ? undefined : method(text, part);
+    };
+  }
+
+  /** `Date.parse(text)`, in UTC unless the text names a zone. */
+  #time(owner: Node, argument: Node): Evaluate {
+    if (owner["name"] !== "Date") throw invalid("parse is only a method of Date");
+    if (argument.type === "Literal") {
+      const ms = parseMoment(String(argument["value"]));
+      if (ms === null) {
+        throw invalid(`invalid time ${argument["raw"]}; expected one such as "2026-01-31T12:00:00Z"`);
+      }
+      return () => ms;
+    }
+    const text = this.compile(argument);
+    return (scope) => parseMoment(scope.textOf(text(scope)) ?? "") ?? NaN;
+  }
+
+  /** `/pattern/.test(text)`, with RE2, whose time is linear in the text. */
+  #test({ value }: Node, argument: Node): Evaluate {
+    if (!(value instanceof RegExp)) {
+      throw invalid("test is only a method of a regular expression, as in /^eu-/.test(key)");
+    }
+    if (/[^imsu]/.test(value.flags)) {
+      throw invalid(`unsupported flags "${value.flags}"; expected i, m, s or u`);
+    }
+    const flags = value.flags.replace("u", "");
+    let pattern;
+    try {
+      const source = this.#patterns!.translateRegExp(value.source);
+      pattern = this.#patterns!.compile(flags === "" ? source : `(?${flags})${source}`);
+    } catch (error) {
+      throw invalid(`unsupported regular expression ${value}: ${messageOf(error)}`);
+    }
+    const size = pattern.programSize();
+    if (size > MAX_PATTERN_SIZE) throw invalid(`the regular expression ${value} is too large`);
+    const subject = this.compile(argument);
+    return (scope) => {
+      const text = scope.textOf(subject(scope));
+      if (text === null) return false;
+      scope.spend(text.length * size * PATTERN_COST);
+      return pattern.test(text);
+    };
+  }
+
+  /** `list.some(item => condition)` and `every`; false for anything but an array. */
+  #quantifier(name: "some" | "every", owner: Evaluate, callback: Node): Evaluate {
+    const [parameter, ...others] = (callback["params"] ?? []) as Node[];
+    if (parameter?.type !== "Identifier" || others.length > 0) {
+      throw invalid(`${name} expects a function, as in value.items.${name}(item => item.price > 5)`);
+    }
+    const depth = this.#parameters.push(parameter["name"] as string) - 1;
+    const condition = this.compile(callback["body"] as Node);
+    this.#parameters.pop();
+    return (scope) => {
+      const list = owner(scope);
+      return Array.isArray(list) && list[name]((element) => {
+        scope.spend(this.#elementCost);
+        scope.elements[depth] = plain(element);
+        return condition(scope);
+      });
+    };
+  }
+}

@@ -1,0 +1,139 @@
+/** The values that a filter works with: the parts of one record, and the operators and methods on them. */
+
+import { decodeUtf8 } from "../../core/bytes.ts";
+import { UsageError } from "../../core/errors.ts";
+import { parseExact, printExact, WrittenNumber } from "../../core/exact_json.ts";
+import type { Decoded, ReadableRecord } from "../../registry/readable_records.ts";
+
+/** The work that a filter may do for one record, in characters read: a few milliseconds for each million. */
+const MAX_COST = 16_000_000;
+
+/** One record while a filter tests it. Its key and value are parsed on first use. */
+export class Scope {
+  readonly record: ReadableRecord;
+  readonly partition: number;
+  /** The current elements of enclosing `some` and `every`. */
+  readonly elements: unknown[] = [];
+  readonly #isExact: boolean;
+  #key: unknown;
+  #value: unknown;
+  #cost = 0;
+
+  /** With `isExact`, integers beyond 2^53 keep their digits, which is slower. */
+  constructor(record: ReadableRecord, partition: number, isExact: boolean) {
+    this.record = record;
+    this.partition = partition;
+    this.#isExact = isExact;
+  }
+
+  get key(): unknown {
+    return this.#key ??= this.#read(this.record.key, this.record.decodedKey);
+  }
+
+  get value(): unknown {
+    return this.#value ??= this.#read(this.record.value, this.record.decodedValue);
+  }
+
+  /** The last value of each header. */
+  get headers(): unknown {
+    const { headers } = this.record;
+    this.spend(headers.length * 100);
+    return Object.fromEntries(headers.map(({ key, value }) => [key, value && this.#decode(value)]));
+  }
+
+  /** Throws {@link UsageError} at the limit: skipping the record could hide a match. */
+  spend(cost: number): void {
+    if ((this.#cost += cost) <= MAX_COST) return;
+    throw new UsageError(
+      `the filter is too expensive for the record at offset ${this.record.offset} of partition ${this.partition}; ` +
+        "simplify it, or begin with a cheaper condition such as offset != N",
+    );
+  }
+
+  /** The text of a value; null for null and for a missing value. */
+  textOf(value: unknown): string | null {
+    if (value === null || value === undefined) return null;
+    const text = typeof value === "object" ? printExact(value) : String(value);
+    this.spend(text.length * (typeof value === "object" ? 4 : 1));
+    return text;
+  }
+
+  #decode(bytes: Uint8Array): string {
+    this.spend(bytes.length);
+    return decodeUtf8(bytes, 0, bytes.length);
+  }
+
+  /** Without a schema only objects and arrays count as JSON: the key "007" stays text. */
+  #read(bytes: Uint8Array | null, decoded: Decoded | undefined): unknown {
+    if (bytes === null) return null;
+    const text = this.#decode(decoded?.json ?? bytes);
+    if (!decoded?.json && !/^\s*[[{]/.test(text)) return text;
+    try {
+      return plain(this.#isExact ? parseExact(text) : JSON.parse(text));
+    } catch (error) {
+      if (error instanceof SyntaxError) return text;
+      throw error;
+    }
+  }
+}
+
+/** A parsed number as a number, or as a bigint where a number would lose digits. */
+export function plain(value: unknown): unknown {
+  if (value instanceof WrittenNumber) return numberOf(value.text);
+  return typeof value === "number" && Math.abs(value) > Number.MAX_SAFE_INTEGER
+    ? numberOf(String(value))
+    : value;
+}
+
+export function numberOf(text: string): number | bigint {
+  return /^-?\d{16,400}$/.test(text) && !Number.isSafeInteger(Number(text)) ? BigInt(text) : Number(text);
+}
+
+/** Only own fields are visible; a field of null or of a missing value is missing, too. */
+export function fieldOf(owner: unknown, name: unknown): unknown {
+  if (owner === null || owner === undefined || typeof name === "object") return undefined;
+  const key = String(name);
+  return Object.hasOwn(owner, key) ? plain((owner as Record<string, unknown>)[key]) : undefined;
+}
+
+/** Operators never convert objects, so they never call a field such as `toString`. */
+export const primitive = (value: unknown) =>
+  (typeof value === "object" && value !== null ? NaN : value) as number;
+
+const isNumeric = (value: unknown) => typeof value === "number" || typeof value === "bigint";
+// deno-lint-ignore eqeqeq -- the operator of the filter language
+const looselyEqual = (a: unknown, b: unknown) => a == b;
+const strictlyEqual = (a: unknown, b: unknown) => isNumeric(a) && isNumeric(b) ? looselyEqual(a, b) : a === b;
+
+/** The operators on two primitive values. */
+export const operators: Readonly<Record<string, (a: number, b: number) => unknown>> = {
+  "==": looselyEqual,
+  "!=": (a, b) => !looselyEqual(a, b),
+  "===": strictlyEqual,
+  "!==": (a, b) => !strictlyEqual(a, b),
+  "<": (a, b) => a < b,
+  "<=": (a, b) => a <= b,
+  ">": (a, b) => a > b,
+  ">=": (a, b) => a >= b,
+  "+": (a, b) => typeof a === "string" || typeof b === "string" ? `${a}${b}` : Number(a) + Number(b),
+  "-": (a, b) => Number(a) - Number(b),
+  "*": (a, b) => Number(a) * Number(b),
+  "/": (a, b) => Number(a) / Number(b),
+  "%": (a, b) =>
+    typeof a === "bigint" && Number.isSafeInteger(b) && b !== 0 ? a % BigInt(b) : Number(a) % Number(b),
+};
+
+/** Whether an array has an element. */
+export function hasElement(list: readonly unknown[], wanted: unknown): boolean {
+  return list.some((one) => strictlyEqual(plain(one), wanted));
+}
+
+/** The methods of text. Their `length` is 2 when they take an argument. */
+export const textMethods: Readonly<Record<string, (text: string, argument: string) => unknown>> = {
+  includes: (text, part) => text.includes(part),
+  startsWith: (text, part) => text.startsWith(part),
+  endsWith: (text, part) => text.endsWith(part),
+  toLowerCase: (text) => text.toLowerCase(),
+  toUpperCase: (text) => text.toUpperCase(),
+  trim: (text) => text.trim(),
+};

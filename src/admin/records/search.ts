@@ -1,0 +1,212 @@
+/**
+ * Searches a topic. The ranges of a search are fixed at its start. One step reads a bounded part of them and leaves the
+ * rest for the next, so a search through a large topic blocks nobody and misses nothing.
+ */
+
+import type { Cluster } from "../../client/cluster.ts";
+import { fetchOnce } from "../../client/consumer/fetch_once.ts";
+import type { FetchedRecords } from "../../client/consumer/fetched.ts";
+import { type Position, startingPoints } from "../../client/consumer/positions.ts";
+import { BrokerError } from "../../client/errors.ts";
+import type { Isolation } from "../../client/offsets.ts";
+import { partitionOfKey } from "../../client/partitioner.ts";
+import { encodeUtf8 } from "../../core/bytes.ts";
+import { ErrorCode } from "../../protocol/error_codes.ts";
+import type { ReadableRecord } from "../../registry/readable_records.ts";
+import { freshTopic } from "../topics/partitions.ts";
+import type { Filter } from "./filter.ts";
+
+/** The most bytes of one fetch, so that a node's other clients do not wait for long. */
+export const FETCH_BYTES = 262_144;
+/** The bounds of one step. */
+const MAX_STEP_BYTES = 33_554_432;
+const MAX_STEP_MS = 2_000;
+/** A backward search reads windows of offsets, each from its start. They grow while they are smaller than this. */
+const WINDOW_BYTES = 1_048_576;
+/** How long a broker may wait after it has sent nothing for an existing offset, in milliseconds. */
+const RETRY_WAIT_MS = 500;
+
+/** The offsets of a partition that are still to be read: from `next` to before `end`. */
+export interface ScanRange {
+  readonly partition: number;
+  next: number;
+  end: number;
+}
+
+/** `partition` finishes one partition before the next; the others take turns, from the start or from the end. */
+export const SEARCH_ORDERS = ["partition", "oldest", "newest"] as const;
+
+export interface SearchOptions {
+  readonly topic: string;
+  readonly filter: Filter;
+  readonly order: (typeof SEARCH_ORDERS)[number];
+  readonly isolation: Isolation;
+  /** The most matches, and the most records to read, in one step. */
+  readonly limit: number;
+  readonly scan: number;
+  /** Decodes records, and calls `visit` for each while it returns true. */
+  forEach(fetched: FetchedRecords, visit: (record: ReadableRecord) => boolean): Promise<void>;
+  /** Takes a match, which is valid during the call. */
+  onMatch(record: ReadableRecord, partition: number): void;
+  /** Whether the caller has no room for further matches. */
+  isFull(): boolean;
+}
+
+/** The ranges of a new search, from a position to the present ends. */
+export async function searchRanges(
+  cluster: Cluster,
+  topic: string,
+  options: {
+    readonly from: Position;
+    readonly partitions: readonly number[] | undefined;
+    readonly isolation: Isolation;
+  },
+): Promise<ScanRange[]> {
+  const all = (await freshTopic(cluster, topic)).partitions.map(({ index }) => index);
+  const places = (options.partitions ?? all).map((partition) => ({ topic, partition }));
+  const points = await startingPoints(cluster, places, options.from, options.isolation);
+  return points.map(({ partition, offset, startOffset, endOffset }) => ({
+    partition,
+    next: Math.max(startOffset, Math.min(offset, endOffset)),
+    end: endOffset,
+  }));
+}
+
+const isOpen = ({ next, end }: ScanRange) => next < end;
+
+/** One step of a search. */
+export class SearchStep {
+  /** The number of records read. */
+  scanned = 0;
+  readonly #cluster: Cluster;
+  readonly #options: SearchOptions;
+  readonly #deadlineMs: number;
+  #matches = 0;
+  #bytes = 0;
+  /** The number of offsets in the next window of a backward search. */
+  #window = 0;
+
+  constructor(cluster: Cluster, options: SearchOptions) {
+    this.#cluster = cluster;
+    this.#options = options;
+    this.#deadlineMs = cluster.options.clock.monotonicMs() + MAX_STEP_MS;
+  }
+
+  /** Reads and shortens the ranges. Returns the open ones, in the order for the next step. */
+  async run(ranges: readonly ScanRange[]): Promise<ScanRange[]> {
+    const { topic, order, limit, filter: { exactKey } } = this.#options;
+    const queue = ranges.filter(isOpen);
+    // Clients may use another hash than Kafka's, so the other partitions follow.
+    const home = exactKey === null
+      ? -1
+      : partitionOfKey(encodeUtf8(exactKey), (await this.#cluster.topic(topic)).partitions.length);
+    queue.sort((a, b) => Number(b.partition === home) - Number(a.partition === home));
+    const share = Math.ceil(limit / Math.max(1, queue.length));
+    this.#window = Math.min(share, 64);
+    while (queue.length > 0 && !this.#isOver) {
+      const range = queue.shift()!;
+      const staysFirst = order === "partition" || range.partition === home;
+      const wanted = Math.min(staysFirst ? limit : share, limit - this.#matches);
+      await (order === "newest" ? this.#readBackward(range, wanted) : this.#readForward(range, wanted));
+      if (isOpen(range)) queue[staysFirst ? "unshift" : "push"](range);
+      await this.#cluster.options.timers.yield();
+    }
+    return queue;
+  }
+
+  get #isOver(): boolean {
+    const { limit, scan, isFull } = this.#options;
+    return this.#matches >= limit || this.scanned >= scan || this.#bytes >= MAX_STEP_BYTES || isFull() ||
+      this.#cluster.options.clock.monotonicMs() >= this.#deadlineMs;
+  }
+
+  async #readForward(range: ScanRange, wanted: number): Promise<void> {
+    const { filter, scan, isFull, onMatch } = this.#options;
+    const enough = this.#matches + wanted;
+    await this.#readOnce(range, (record) => {
+      if (this.#matches >= enough || this.scanned >= scan || isFull()) return false;
+      this.scanned++;
+      if (!filter.matches(record, range.partition)) return true;
+      this.#matches++;
+      onMatch(record, range.partition);
+      return true;
+    });
+  }
+
+  /** Reads the last window of a range, and takes its last matches. */
+  async #readBackward(range: ScanRange, wanted: number): Promise<void> {
+    const { filter, scan, isFull, onMatch } = this.#options;
+    const { partition, end } = range;
+    const start = Math.max(range.next, end - Math.min(this.#window, scan - this.scanned));
+    const window = { partition, next: start, end };
+    const bytesBefore = this.#bytes;
+    const last: { readonly record: ReadableRecord; readonly ordinal: number }[] = [];
+    let [count, hasMore] = [0, false];
+    const visit = (record: ReadableRecord) => {
+      count++;
+      if (!filter.matches(record, partition)) return true;
+      const { offset, timestamp, key, value, headers, decodedKey, decodedValue } = record;
+      last.push({
+        record: { offset, timestamp, key, value, headers, decodedKey, decodedValue },
+        ordinal: count,
+      });
+      if (last.length > wanted) hasMore = last.shift() !== undefined;
+      return true;
+    };
+    while (isOpen(window)) {
+      if (this.#bytes - bytesBefore > MAX_STEP_BYTES / 4 && end - start > 1) {
+        // The records are larger here. This attempt does not count, so that the step makes progress.
+        [this.#window, this.#bytes] = [Math.ceil((end - start) / 16), bytesBefore];
+        return await this.#readBackward(range, wanted);
+      }
+      if (!await this.#readOnce(window, visit)) return;
+      await this.#cluster.options.timers.yield();
+    }
+    let unread = 0;
+    while (last.length > 0 && (range.end === end || !isFull())) {
+      const { record, ordinal } = last.pop()!;
+      this.#matches++;
+      onMatch(record, partition);
+      [range.end, unread] = [record.offset, ordinal - 1];
+    }
+    const isWhole = !hasMore && last.length === 0;
+    if (isWhole) range.end = start;
+    this.scanned += isWhole ? count : count - unread;
+    if (isWhole && this.#bytes - bytesBefore < WINDOW_BYTES) {
+      this.#window = Math.min(this.#window * 4, 2 ** 40);
+    }
+  }
+
+  /** Fetches once, and moves `range.next` past the records that `visit` accepts. False when the broker sent nothing. */
+  async #readOnce(range: ScanRange, visit: (record: ReadableRecord) => boolean): Promise<boolean> {
+    const { topic, isolation, forEach } = this.#options;
+    const place = { topic, partition: range.partition };
+    const fetch = (maxWaitMs: number) =>
+      fetchOnce(this.#cluster, place, { offset: range.next, maxBytes: FETCH_BYTES, maxWaitMs, isolation })
+        .catch((error) => {
+          if (error instanceof BrokerError && error.code === ErrorCode.OFFSET_OUT_OF_RANGE) return null;
+          throw error;
+        });
+    let fetched = await fetch(0);
+    if (fetched === null || fetched.isEmpty) {
+      // An empty response is not the end: quotas and remote storage cause them, too.
+      const [bounds] = await startingPoints(this.#cluster, [place], { at: "start" }, isolation);
+      if (range.next < bounds!.startOffset || range.next >= bounds!.endOffset) {
+        range.next = range.next < bounds!.startOffset ? Math.min(bounds!.startOffset, range.end) : range.end;
+        return true;
+      }
+      fetched = await fetch(RETRY_WAIT_MS);
+      if (fetched === null || fetched.isEmpty) return false;
+    }
+    let next = Math.min(fetched.nextOffset, range.end);
+    await forEach(fetched, (record) => {
+      if (record.offset >= range.end) return false;
+      if (visit(record)) return true;
+      next = record.offset;
+      return false;
+    });
+    this.#bytes += fetched.sizeBytes;
+    range.next = next;
+    return true;
+  }
+}

@@ -1,0 +1,110 @@
+/** The search terms for records. */
+
+import { decodeUtf8, encodeUtf8 } from "../../core/bytes.ts";
+import type { Filter } from "./filter.ts";
+import { boolean, optional, string, withDefault } from "../schema.ts";
+
+const MAX_TERM_LENGTH = 1_000;
+
+/** The search parameters of a query. */
+export const searchParams = {
+  key: optional(
+    string({
+      description: "Only records whose key, as stored or decoded, contains this text.",
+      maxLength: MAX_TERM_LENGTH,
+    }),
+  ),
+  value: optional(
+    string({
+      description: "Only records whose value, as stored or decoded, contains this text.",
+      maxLength: MAX_TERM_LENGTH,
+    }),
+  ),
+  header: optional(
+    string({
+      description:
+        "Only records with this header, as `NAME`, or with this text in its value, as `NAME=TEXT`.",
+      maxLength: MAX_TERM_LENGTH,
+    }),
+  ),
+  ignoreCase: withDefault(
+    boolean({ description: "Whether `key` and `value` match in upper and lower case." }),
+    false,
+  ),
+  filter: optional(string({
+    description:
+      "Only records for which this expression is true: a subset of JavaScript over `key`, `value`, " +
+      "`headers`, `timestamp`, `partition` and `offset`.",
+    examples: ['value.total > 100 && key.startsWith("eu-")'],
+  })),
+};
+
+export interface SearchTerms {
+  readonly key?: string | undefined;
+  readonly value?: string | undefined;
+  readonly header?: string | undefined;
+  readonly ignoreCase?: boolean;
+  readonly filter?: string | undefined;
+}
+
+type RecordTest = Filter["matches"];
+
+/** The filter for some terms, all of which must match. Throws `UsageError` for an invalid expression. */
+export async function recordFilter(
+  { key, value, header, filter, ignoreCase = false }: SearchTerms,
+): Promise<Filter> {
+  const tests: RecordTest[] = [];
+  if (key !== undefined) {
+    const contains = finderOf(key, ignoreCase);
+    tests.push((record) => contains(record.key) || contains(record.decodedKey?.json));
+  }
+  if (value !== undefined) {
+    const contains = finderOf(value, ignoreCase);
+    tests.push((record) => contains(record.value) || contains(record.decodedValue?.json));
+  }
+  if (header !== undefined) tests.push(hasHeader(header));
+  const expression = filter === undefined ? null : await (await import("./filter.ts")).parseFilter(filter);
+  if (expression !== null) tests.push(expression.matches);
+  return {
+    matches: tests.length === 1
+      ? tests[0]!
+      : (record, partition) => tests.every((test) => test(record, partition)),
+    exactKey: expression?.exactKey ?? null,
+  };
+}
+
+const lowerAscii = (byte: number) => byte >= 65 && byte <= 90 ? byte + 32 : byte;
+
+/** Returns a test for bytes that contain a text. */
+function finderOf(term: string, ignoreCase: boolean): (bytes: Uint8Array | null | undefined) => boolean {
+  const text = ignoreCase ? term.toLowerCase() : term;
+  const wanted = encodeUtf8(text);
+  if (ignoreCase && wanted.length !== text.length) {
+    return (bytes) => !!bytes && decodeUtf8(bytes, 0, bytes.length).toLowerCase().includes(text);
+  }
+  // Horspool's search: the last byte of each attempt says how far the next one may jump.
+  const fold = Uint8Array.from({ length: 256 }, (_, byte) => ignoreCase ? lowerAscii(byte) : byte);
+  const last = wanted.length - 1;
+  const jumps = new Uint16Array(256).fill(wanted.length);
+  for (let at = 0; at < last; at++) jumps[wanted[at]!] = last - at;
+  return (bytes) => {
+    if (!bytes) return false;
+    for (let end = last; end < bytes.length; end += jumps[fold[bytes[end]!]!]!) {
+      let back = 0;
+      while (back <= last && fold[bytes[end - back]!] === wanted[last - back]) back++;
+      if (back > last) return true;
+    }
+    return false;
+  };
+}
+
+function hasHeader(term: string): RecordTest {
+  const at = term.indexOf("=");
+  const name = at < 0 ? term : term.slice(0, at);
+  const text = at < 0 ? "" : term.slice(at + 1);
+  return (record) =>
+    record.headers.some(({ key, value }) => {
+      if (key !== name) return false;
+      return text === "" || (value !== null && decodeUtf8(value, 0, value.length).includes(text));
+    });
+}

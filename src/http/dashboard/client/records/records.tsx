@@ -1,0 +1,161 @@
+/** @jsxImportSource preact */
+/** The records of a topic: a search from the newest, an offset or a time, or the records that arrive. */
+
+import { type Signal, useSignal } from "@preact/signals";
+import { useEffect, useMemo } from "preact/hooks";
+import { count, plural } from "../format.ts";
+import { Empty, Note, Panel } from "../parts/basics.tsx";
+import { Choice, TextField } from "../parts/fields.tsx";
+import { hrefOf, noteInAddress, route, useAddress } from "../state/route.ts";
+import type { TopicView } from "../state/view.ts";
+import { ExportDialog, SendAllDialog } from "./bulk.tsx";
+import { ALL, FOLLOW, RecordSearch } from "./record_search.ts";
+import { RecordTable } from "./record_table.tsx";
+import { columnsIn } from "./stored_record.ts";
+
+const beginnings = [
+  ["newest", "the newest"],
+  ["earliest", "the oldest"],
+  ["offset", "an offset"],
+  ["time", "a time"],
+  [FOLLOW, "new records"],
+] as const;
+
+const types = [
+  ["", "written"] as const,
+  ...["long", "int", "short", "double", "uuid", "hex", "string"].map((type) => [type, type] as const),
+];
+
+function SearchForm(
+  { search, topic, columns }: { search: RecordSearch; topic: TopicView; columns: Signal<string> },
+) {
+  const partitions = [
+    [ALL, "all"] as const,
+    ...topic.partitions.map(({ index }) => [String(index), String(index)] as const),
+  ];
+  const { from } = search;
+  return (
+    <form
+      class="row end"
+      role="search"
+      onSubmit={(event) => {
+        event.preventDefault();
+        noteInAddress(search.inAddress);
+        void search.start(topic.partitions.length);
+      }}
+    >
+      <Choice label="Partition" value={search.partition} options={partitions} class="narrow" />
+      <Choice label="Start at" value={from} options={beginnings} class="narrow" />
+      {from.value === "offset" && (
+        <TextField label="Offset" type="number" min={0} value={search.offset} class="narrow" />
+      )}
+      {from.value === "time" && <TextField label="Time" type="datetime-local" value={search.time} />}
+      {from.value === "time" && <TextField label="Until" type="datetime-local" value={search.until} />}
+      <TextField label="Key contains" type="search" value={search.key} class="grow" />
+      <TextField label="Value contains" type="search" value={search.value} class="grow" />
+      <Choice label="Read keys as" value={search.keyAs} options={types} class="narrow" />
+      <Choice label="Read values as" value={search.valueAs} options={types} class="narrow" />
+      <TextField
+        label="Filter"
+        type="search"
+        value={search.filter}
+        class="widest mono"
+        placeholder='value.total > 100 && key.startsWith("eu-")'
+      />
+      <TextField label="Columns" value={columns} class="grow mono" placeholder="value.total, headers.trace" />
+      <button type="submit" class="button main-action">{from.value === FOLLOW ? "Follow" : "Search"}</button>
+      {search.isBusy.value && (
+        <button type="button" class="button" onClick={() => search.stop()}>
+          Stop
+        </button>
+      )}
+    </form>
+  );
+}
+
+function statusOf({ found, progress: { value: progress }, arrived, isBusy }: RecordSearch): string {
+  if (arrived.value !== null) {
+    return `${plural(found.value.length, "record")} shown, ${count(arrived.value)} arrived`;
+  }
+  if (progress === null) return isBusy.value ? "Searching" : "";
+  const matches = plural(found.value.length, "match", "matches");
+  if (progress.isDone) return `${matches}; read all ${plural(progress.scanned, "record")}`;
+  return `${isBusy.value ? "Searching: " : ""}${matches}; read ${count(progress.covered)} of ${
+    count(progress.total)
+  }`;
+}
+
+function Nothing({ search: { isBusy, arrived, progress, problem, topic } }: { search: RecordSearch }) {
+  if (isBusy.value) {
+    return <Empty title={arrived.value === null ? "Searching" : "Waiting for the next record"} />;
+  }
+  if (problem.value !== null || progress.value?.isDone !== true) return <Empty title="No match so far" />;
+  if (progress.value.scanned > 0) {
+    return (
+      <Empty title="Nothing matches">
+        <p class="quiet">
+          See <a href={hrefOf(["manual", "searching"])}>how to write filters</a>.
+        </p>
+      </Empty>
+    );
+  }
+  return (
+    <Empty title="No records here">
+      <pre>{`echo '{"hello":"world"}' | sluice produce ${topic}`}</pre>
+    </Empty>
+  );
+}
+
+export function Records({ topic }: { topic: TopicView }) {
+  const search = useMemo(() => new RecordSearch(topic.name, route.peek().query), []);
+  useEffect(() => {
+    void search.start(topic.partitions.length);
+    return () => search.stop();
+  }, []);
+  const columns = useAddress("columns");
+  const dialog = useSignal<"export" | "send" | null>(null);
+  const close = () => dialog.value = null;
+  const { found: { value: found }, progress: { value: progress } } = search;
+  return (
+    <div class="stack">
+      <SearchForm search={search} topic={topic} columns={columns} />
+      {search.problem.value !== null && <Note tone="bad">{search.problem.value}</Note>}
+      {dialog.value === "export" && (
+        <ExportDialog search={search} columns={columnsIn(columns.value)} onClose={close} />
+      )}
+      {dialog.value === "send" && <SendAllDialog search={search} onClose={close} />}
+      <Panel
+        title="Records"
+        flush
+        aside={<span role={search.arrived.value === null ? "status" : undefined}>{statusOf(search)}</span>}
+      >
+        {found.length > 0
+          ? <RecordTable records={found} columns={columns.value} />
+          : <Nothing search={search} />}
+        {progress !== null && (
+          <div class="more actions">
+            {!search.isBusy.value && !progress.isDone && (
+              <button
+                type="button"
+                class="button"
+                onClick={() => void search.resume()}
+              >
+                Continue the search
+              </button>
+            )}
+            {found.length > 0 && (
+              <>
+                <button type="button" class="button" onClick={() => dialog.value = "export"}>
+                  Export all matches
+                </button>
+                <button type="button" class="button changes" onClick={() => dialog.value = "send"}>
+                  Send all matches again
+                </button>
+              </>
+            )}
+          </div>
+        )}
+      </Panel>
+    </div>
+  );
+}

@@ -1,0 +1,119 @@
+/** A search misses nothing, in any order and in steps of any size, and `consume --filter` finds the same records. */
+
+import assert from "node:assert/strict";
+import { bootstrapOf, sharedBroker } from "../harness/broker.ts";
+import { runCommand } from "../harness/command.ts";
+import { Rest } from "../harness/rest.ts";
+
+const shared = sharedBroker({ http: "127.0.0.1:0", configs: { "transaction.state.log.num.partitions": 1 } });
+const rest = () => new Rest(shared.broker.httpUrl);
+const sluice = (words: string[], input = "") =>
+  runCommand([...words, "-b", bootstrapOf(shared.address)], { input });
+
+interface Found {
+  readonly partition: number;
+  readonly offset: number;
+  readonly key: string;
+}
+
+/** Follows a search to its end; `between` runs after its first step. */
+async function search(topic: string, query: Record<string, string>, between?: () => Promise<unknown>) {
+  const records: Found[] = [];
+  let [scanned, more] = [0, {}];
+  for (let remaining: number | undefined;;) {
+    const step = await rest().done(
+      "GET",
+      `/topics/${topic}/records?${new URLSearchParams({ ...query, ...more })}`,
+    );
+    if (remaining === undefined) await between?.();
+    else assert.equal(step.total, remaining);
+    records.push(...step.records);
+    scanned += step.scanned;
+    ({ remaining } = step);
+    if (step.isDone) return { records, scanned, remaining };
+    more = { continuation: step.continuation };
+  }
+}
+
+const COUNT = 3_000;
+const FILTER = 'value.n % 97 == 0 && key.startsWith("k")';
+const expected = Array.from({ length: COUNT }, (_, n) => n).filter((n) => n % 97 === 0).map((n) => `k${n}`)
+  .sort();
+
+async function filled(topic: string): Promise<void> {
+  await rest().done("POST", `/topics/${topic}`, { partitions: 3 });
+  // Transactions leave markers, which are offsets without records.
+  for (let first = 0; first < COUNT; first += 500) {
+    const records = Array.from(
+      { length: 500 },
+      (_, at) => ({ key: `k${first + at}`, value: { n: first + at } }),
+    );
+    await rest().done("POST", "/transactions", { topics: { [topic]: records } });
+  }
+}
+
+Deno.test("every order finds each match once, and counts each record once", async () => {
+  await filled("orders");
+  for (const order of ["partition", "oldest", "newest"]) {
+    for (const bounds of [{}, { limit: "1" }, { limit: "7", scan: "333" }]) {
+      const { records, scanned, remaining } = await search("orders", { filter: FILTER, order, ...bounds });
+      const what = `${order} ${JSON.stringify(bounds)}`;
+      assert.deepEqual(
+        [records.map(({ key }) => key).sort(), scanned, remaining],
+        [expected, COUNT, 0],
+        what,
+      );
+      for (const same of Map.groupBy(records, ({ partition }) => partition).values()) {
+        const offsets = same.map(({ offset }) => order === "newest" ? -offset : offset);
+        assert.deepEqual(offsets, offsets.toSorted((a, b) => a - b), what);
+      }
+    }
+  }
+  const { stdout } = await sluice(["consume", "orders", "--exit", "--filter", FILTER, "--format", "%k"]);
+  assert.deepEqual(stdout.trim().split("\n").sort(), expected);
+  const first = await sluice(["consume", "orders", "--filter", "value.n == 2999", "-n", "1"]);
+  assert.equal(first.stdout, '{"n":2999}\n');
+});
+
+Deno.test("the end is fixed at the start, and records that are deleted meanwhile are skipped", async () => {
+  for (const order of ["oldest", "newest"]) {
+    await filled(order);
+    const { records } = await search(order, { filter: FILTER, order, limit: "1" }, async () => {
+      await rest().done("POST", `/topics/${order}/produce`, { key: "k-late", value: { n: 0 } });
+      await rest().done("POST", `/topics/${order}/trim`, { before: "500" });
+    });
+    const left = (await search(order, { filter: FILTER })).records.map(({ key }) => key).filter((key) =>
+      key !== "k-late"
+    );
+    assert(left.length > 5 && left.length < expected.length);
+    assert.deepEqual(new Set(records.map(({ key }) => key)), new Set([records[0]!.key, ...left]), order);
+  }
+});
+
+Deno.test("an exact key is searched in its partition first, and then in the others", async () => {
+  await rest().done("POST", "/topics/keyed", { partitions: 4 });
+  const { partition: home } = await rest().done("POST", "/topics/keyed/produce", { key: "alice", value: 1 });
+  assert.notEqual(home, 0);
+  await rest().done("POST", "/topics/keyed/produce", { key: "alice", value: 2, partition: 0 });
+  const { records } = await search("keyed", { filter: 'key == "alice"', limit: "1" });
+  assert.deepEqual(records.map(({ partition }) => partition), [home, 0]);
+});
+
+Deno.test("a backward search passes from small records to large ones", async () => {
+  const lines = (count: number, size: number) => `${"x".repeat(size)}\n`.repeat(count);
+  await sluice(["produce", "mixed"], `first\n${lines(40, 600_000)}${lines(2_000, 5)}`);
+  const { records, scanned } = await search("mixed", { order: "newest", value: "FIRST", ignoreCase: "true" });
+  assert.deepEqual([records.map(({ offset }) => offset), scanned], [[0], 2_041]);
+});
+
+Deno.test("an invalid filter is refused in the same words everywhere", async () => {
+  await rest().done("POST", "/topics/empty", {});
+  const reason = 'invalid filter: unknown name "total"';
+  for (const path of ["records", "stream"]) {
+    assert(
+      (await rest().refused(400, "GET", `/topics/empty/${path}?filter=total`)).detail.startsWith(reason),
+    );
+  }
+  const { code, stderr } = await sluice(["consume", "empty", "--exit", "--filter", "total"]);
+  assert.deepEqual([code, stderr.includes(reason)], [2, true]);
+});

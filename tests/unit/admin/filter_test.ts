@@ -1,0 +1,116 @@
+/** The filter language: it agrees with JavaScript, reaches nothing but the record, and has a bounded cost. */
+
+import assert from "node:assert/strict";
+import { parseFilter } from "../../../src/admin/records/filter.ts";
+import { encodeUtf8 } from "../../../src/core/bytes.ts";
+import type { ReadableRecord } from "../../../src/registry/readable_records.ts";
+
+function recordOf(key: string | null, value: string | null): ReadableRecord {
+  const headers = [{ key: "trace-id", value: encodeUtf8("old") }, {
+    key: "trace-id",
+    value: encodeUtf8("7"),
+  }];
+  const bytes = (text: string | null) => text === null ? null : encodeUtf8(text);
+  return { offset: 5, timestamp: Date.UTC(2026, 0, 31), key: bytes(key), value: bytes(value), headers };
+}
+
+const ORDER = '{"id":12345678901234567891,"total":120.50,"name":"Zoë","note":null,"toString":1,' +
+  '"tags":["a",2],"items":[{"price":3},{"price":9}]}';
+
+async function matches(filter: string, record = recordOf("eu-7", ORDER)): Promise<boolean> {
+  return (await parseFilter(filter)).matches(record, 2);
+}
+
+Deno.test("filters that are true, and false with a ! in front", async () => {
+  const filters = [
+    'value.total > 100 && key.startsWith("eu-")',
+    "value.total * 2 - 1 == 240 && -value.total < 0 && offset % 2 === 1 && partition / 2 == 1",
+    "value.id == 12345678901234567891 && value.id !== 12345678901234567890 && value.id % 10 == 1",
+    'value.id == "12345678901234567891"',
+    'value.name == "Zo\\u00eb" && value.name.toUpperCase().endsWith("Ë") && value.name.length === 3',
+    'headers["trace-id"] == 7 && headers["trace-id"] !== 7 && headers.other === undefined',
+    'timestamp == Date.parse("2026-01-31") && timestamp < Date.parse("2026-01-31T00:00:01Z")',
+    'value.tags.includes(2) && !value.tags.includes("2") && value.tags[0] == "a" && ["eu-7", "x"].includes(key)',
+    "value.items.some(item => item.price > 5) && !value.items.every(item => item.price > 5)",
+    "value.items.some(a => value.items.some(b => a.price == 3 * b.price))",
+    "/^EU-\\d+$/i.test(key) && !/^\\d/.test(key)",
+    'value.note === null && value.no.such?.field == null && (value.note ?? "x") == "x"',
+    'value.includes("Zoë") && (offset > 9 ? false : true)',
+  ];
+  for (const filter of filters) {
+    assert.deepEqual([await matches(filter), await matches(`!(${filter})`)], [true, false], filter);
+  }
+});
+
+Deno.test("text that is no object stays text, and a tombstone is null", async () => {
+  assert(await matches('key === "007" && key.length == 3 && value > 100', recordOf("007", "150")));
+  assert(
+    await matches('value.startsWith("{broken") && value.total === undefined', recordOf(null, "{broken")),
+  );
+  assert(await matches('value === null && key === null && !key.startsWith("")', recordOf(null, null)));
+  const decoded = {
+    ...recordOf("k", "\0"),
+    decodedValue: { json: encodeUtf8("42"), schema: null, problem: null },
+  };
+  assert(await matches("value === 42", decoded));
+});
+
+Deno.test("a filter sees only the record's own fields", async () => {
+  for (
+    const path of [
+      "value.constructor",
+      "value.__proto__",
+      "key.constructor",
+      'headers["toString"]',
+      "value.tags.map",
+    ]
+  ) {
+    assert(await matches(`${path} === undefined`), path);
+  }
+  assert(await matches('value != "x" && value + 1 != 1 && value[value] === undefined'));
+});
+
+Deno.test("an invalid filter is refused with the reason", async () => {
+  const refused = {
+    "value.total >": /Expected expression after >/,
+    'key = "a"': /== compares/,
+    "total > 1": /unknown name "total"; expected one of key value headers/,
+    "key.repeat(9)": /unknown method "repeat"/,
+    'key["trim"]()': /only methods can be called/,
+    "key.includes()": /includes has 0 arguments; expected 1/,
+    "offset & 1": /unknown operator "&"/,
+    "key == 1 and offset": /expected one expression/,
+    "": /expected one expression/,
+    "this.x": /unsupported syntax/,
+    "/(a)\\1/.test(key)": /unsupported regular expression/,
+    "/a/": /needs a test/,
+    "/a{999}b{999}/.test(key)": /too large/,
+    'timestamp > Date.parse("soon")': /invalid time "soon"/,
+    "value.some(1)": /expects a function/,
+    ["!".repeat(2_001)]: /expected at most 2000/,
+  };
+  for (const [filter, message] of Object.entries(refused)) {
+    await assert.rejects(parseFilter(filter), { name: "UsageError", message }, filter);
+  }
+});
+
+Deno.test("the work for one record is bounded, and the limit is an error, not a miss", async () => {
+  assert(!await matches("/^(a+)+$/.test(value)", recordOf(null, `${"a".repeat(5_000)}!`)));
+  const numbers = recordOf(null, JSON.stringify(Array.from({ length: 10_000 }, (_, index) => index)));
+  await assert.rejects(
+    matches("value.some(a => value.some(b => value.some(c => c < 0)))", numbers),
+    /too expensive for the record at offset 5 of partition 2/,
+  );
+});
+
+Deno.test("a filter knows the key that all its matches have", async () => {
+  const keys = {
+    'key == "a"': "a",
+    'offset > 1 && "b" === key': "b",
+    'key == "a" || offset > 1': null,
+    "key == 1": null,
+  };
+  for (const [filter, key] of Object.entries(keys)) {
+    assert.equal((await parseFilter(filter)).exactKey, key, filter);
+  }
+});
