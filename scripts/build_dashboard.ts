@@ -14,7 +14,7 @@ import { writeOrCheck } from "./generated_files.ts";
 const client = `${root}src/http/dashboard/client`;
 const target = "src/http/dashboard/bundle.ts";
 
-const LIBRARIES = ["preact", "@preact/signals", "uplot"];
+const LIBRARIES = ["preact", "@preact/signals", "uplot", "diff"];
 
 async function bundled(entry: string, options: readonly string[] = []): Promise<string> {
   const into = Deno.makeTempDirSync({ prefix: "sluice-dashboard-" });

@@ -4,6 +4,7 @@ import * as acls from "./access/acls.ts";
 import * as explanations from "./access/explain.ts";
 import * as quotas from "./access/quotas.ts";
 import * as users from "./access/users.ts";
+import * as brokers from "./brokers.ts";
 import * as configs from "./configs.ts";
 import * as programs from "./programs.ts";
 import * as transactions from "./transactions.ts";
@@ -18,6 +19,7 @@ const files: readonly object[] = [
   topicChanges,
   groups,
   groupChanges,
+  brokers,
   configs,
   users,
   acls,

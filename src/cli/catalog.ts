@@ -56,6 +56,12 @@ export const catalog: Group = {
         async () => (await import("../admin/topics/describe.ts")).listProducers,
         [["sluice topic producers orders", "Producer ids with their last write"]],
       ),
+      operation(
+        "clone",
+        "Create an empty topic with the settings of another",
+        async () => (await import("../admin/topics/change.ts")).cloneTopic,
+        [["sluice topic clone orders --to orders-test", "The same partitions, replicas and configs"]],
+      ),
       command("alter", "Change configs or add partitions", () => import("./topic/alter.ts")),
       command("delete", "Delete topics with all their records", () => import("./topic/delete.ts")),
       command("trim", "Remove old records", () => import("./topic/trim.ts")),
@@ -241,6 +247,11 @@ export const catalog: Group = {
       command("resume", "Resume a paused program", () => import("./stream/change.ts")),
       command("remove", "Stop and remove a deployed program", () => import("./stream/change.ts")),
     ]),
+    command(
+      "dashboard",
+      "Serve the dashboard and REST for any Kafka",
+      () => import("./dashboard/command.ts"),
+    ),
     command("bench", "Measure the throughput and latency of a cluster", () => import("./bench/command.ts")),
     command("doctor", "Check a cluster for common problems", () => import("./doctor/command.ts")),
     group("context", "Save cluster connections and switch between them", [

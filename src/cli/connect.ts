@@ -1,6 +1,6 @@
 /** The flags and the connection of every command that talks to a cluster. */
 
-import { Cluster } from "../client/cluster.ts";
+import { Cluster, type ClusterOptions } from "../client/cluster.ts";
 import { UnreachableError } from "../client/errors.ts";
 import { UsageError } from "../core/errors.ts";
 import type { Logger } from "../core/logger.ts";
@@ -105,16 +105,12 @@ async function contextInUse(context: CliContext) {
   };
 }
 
-/** Connects to a cluster for as long as `use` takes. Being unreachable becomes an error with the addresses in it. */
-export async function withCluster<T>(
-  given: ConnectionOptions,
-  context: CliContext,
-  use: (cluster: Cluster) => Promise<T>,
-): Promise<T> {
+/** The client options that the flags, the environment and the context in use give. It does not connect. */
+export async function clientOf(given: ConnectionOptions, context: CliContext) {
   const { options, inUse } = await withClientConfig(given, context);
   const access = await accessFor(options, context);
   const bootstrap = bootstrapOf(options, access.bootstrap, context);
-  const cluster = new Cluster({
+  const client: ClusterOptions = {
     ...context.platform,
     network: access.network,
     login: access.login,
@@ -125,7 +121,18 @@ export async function withCluster<T>(
     softwareVersion: VERSION,
     requestTimeoutMs: REQUEST_TIMEOUT_MS,
     connectTimeoutMs: options.timeout,
-  });
+  };
+  return { client, access, inUse };
+}
+
+/** Connects to a cluster for as long as `use` takes. Being unreachable becomes an error with the addresses in it. */
+export async function withCluster<T>(
+  given: ConnectionOptions,
+  context: CliContext,
+  use: (cluster: Cluster) => Promise<T>,
+): Promise<T> {
+  const { client, access, inUse } = await clientOf(given, context);
+  const cluster = new Cluster(client);
   try {
     return await use(cluster);
   } catch (thrown) {
@@ -134,9 +141,12 @@ export async function withCluster<T>(
     throw new CommandError(
       [
         ...(error.brokerId === null
-          ? [...nobodyThere(bootstrap, error, access), ...inUse === null ? [] : contextHint(inUse.name)]
+          ? [
+            ...nobodyThere(client.bootstrap, error, access),
+            ...inUse === null ? [] : contextHint(inUse.name),
+          ]
           : wronglyAdvertised(error)),
-        ...shortTimeoutHint(options.timeout),
+        ...shortTimeoutHint(given.timeout),
       ],
       ExitCode.UNREACHABLE,
     );
@@ -202,7 +212,7 @@ function wronglyAdvertised({ brokerId, message }: UnreachableError): string[] {
 }
 
 /** Reports temporary problems on standard error, without repeating the same one. */
-function personLogger(context: CliContext): Logger {
+export function personLogger(context: CliContext): Logger {
   let last = "";
   const tell = (message: string, fields: Parameters<Logger["warn"]>[1] = {}) => {
     const text = [message, fields["reason"]].filter((part) => part !== undefined).join(": ");

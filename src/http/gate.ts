@@ -84,7 +84,7 @@ export function gateOf(apps: Apps, { limits, logger, counters, load }: GateParts
       try {
         response = await (loaded?.quick?.(request, info.sender ?? anybody) ?? answer(request, info));
       } catch (error) {
-        if (!(error instanceof Problem)) {
+        if (problemOf(error).status === 500) {
           const stack = error instanceof Error ? error.stack : undefined;
           logger.error("an HTTP request failed", {
             path: pathOf(request.url),

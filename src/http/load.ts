@@ -3,6 +3,7 @@
  * bodies and of large answers that clients do not read (`http.max.queued.bytes`). Small ones are never refused.
  */
 
+import type { BrokerConfig } from "../config/broker_config.ts";
 import type { Clock } from "../platform/platform.ts";
 import { chunksOf, LongString, type Piece, sizeOf } from "./json.ts";
 import { Problem } from "./rest/problem.ts";
@@ -26,6 +27,16 @@ export interface BodyMemory {
   /** Adds bytes to the size. */
   grow(bytes: number): void;
   release(): void;
+}
+
+/** The limits of an HTTP server. */
+export function limitsOf(config: BrokerConfig) {
+  return {
+    maxBodyBytes: config.get("http.max.body.bytes"),
+    maxHeaderBytes: config.get("http.max.header.bytes"),
+    maxRequests: config.get("http.max.requests"),
+    maxQueuedBytes: config.get("http.max.queued.bytes"),
+  };
 }
 
 export class HttpLoad {

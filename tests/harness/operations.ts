@@ -49,6 +49,15 @@ async function topics(ask: Operator): Promise<void> {
   await ask.shows("/topics", ({ topics }) => topics.find((one: Body) => one.name === "ops")?.partitions, 1);
   await ask.done("PATCH", "/topics/ops", { partitions: 2 });
   await ask.shows("/topics/ops", ({ partitions }) => partitions.map((one: Body) => one.endOffset), [0, 0]);
+  await ask.done("POST", "/topics/ops/clone", { to: "ops-copy" });
+  await ask.shows("/topics/ops-copy", (one) => [one.partitions.length, valueOf("retention.ms")(one)], [
+    2,
+    "3600000",
+  ]);
+  assert.match(
+    (await ask.refused(409, "POST", "/brokers/1/drain", { dryRun: true })).detail,
+    /no other broker can take/,
+  );
   const records = Array.from({ length: 10 }, (_, n) => ({ key: `k${n}`, value: { n }, partition: 0 }));
   await ask.done("POST", "/topics/ops/produce", { records });
   assert.deepEqual(

@@ -1,8 +1,14 @@
 /** The operations that create, change, trim and delete topics. */
 
 import type { Outcome } from "../../client/admin/call.ts";
-import { alterConfigs, ResourceType } from "../../client/admin/configs.ts";
-import { createTopics, deleteTopics, growTopic, trimPartitions } from "../../client/admin/topics.ts";
+import { alterConfigs, describeConfigs, ResourceType } from "../../client/admin/configs.ts";
+import {
+  countsOf,
+  createTopics,
+  deleteTopics,
+  growTopic,
+  trimPartitions,
+} from "../../client/admin/topics.ts";
 import { startingPoints } from "../../client/consumer/positions.ts";
 import { BrokerError, mustSucceed } from "../../client/errors.ts";
 import { ErrorCode } from "../../protocol/error_codes.ts";
@@ -75,6 +81,30 @@ export const createTopic = operation({
     check(`create topic "${input.topic}"`, outcome);
     const { name, partitions, replicationFactor } = outcome!;
     return { name, partitions, replicationFactor };
+  },
+});
+
+export const cloneTopic = operation({
+  name: "cloneTopic",
+  route: "POST /topics/{topic}/clone",
+  tag: "Topics",
+  summary: "Creates an empty topic with the partitions, replication factor and configs of another",
+  description: "The user also needs the right to create the new topic.",
+  needs: [TopicRight.DESCRIBE, TopicRight.DESCRIBE_CONFIGS],
+  input: {
+    topic: topicName,
+    to: { ...topicName, json: { ...topicName.json, description: "The name of the new topic." } },
+  },
+  output: createTopic.output!,
+  creates: true,
+  async run(cluster, { topic, to }, caller) {
+    caller.demand(TopicRight.CREATE, to);
+    const { partitions, replicationFactor } = countsOf(await freshTopic(cluster, topic));
+    const own = (await describeConfigs(cluster, { type: ResourceType.TOPIC, name: topic }))
+      // The lists of throttled replicas belong to running moves of the original.
+      .filter(({ source, name }) => source === "topic" && !name.endsWith(".throttled.replicas"));
+    const configs = Object.fromEntries(own.map(({ name, value }) => [name, value ?? ""]));
+    return await createTopic.run(cluster, { topic: to, partitions, replicationFactor, configs });
   },
 });
 

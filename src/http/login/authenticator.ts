@@ -25,6 +25,8 @@ export interface AuthenticatorParts {
   readonly refusalDelayMs: () => number;
   checkPassword(name: string, password: string): Promise<boolean>;
   readonly digestOf: DigestOf;
+  /** For a server with several logins. */
+  readonly cookieName?: string;
   /** Null where no bearer tokens are taken. */
   readonly checkToken: CheckToken | null;
 }
@@ -45,7 +47,7 @@ export class Authenticator {
 
   constructor(parts: AuthenticatorParts) {
     this.#parts = parts;
-    this.#sessions = new Sessions(parts.clock, parts.random, parts.digestOf);
+    this.#sessions = new Sessions(parts.clock, parts.random, parts.digestOf, parts.cookieName);
     const nowMs = () => parts.clock.monotonicMs();
     this.#refusals = new BoundedLog(parts.logger, nowMs, { maxPerSecond: MAX_REFUSALS_PER_SECOND });
   }
@@ -109,7 +111,7 @@ export class Authenticator {
     const next = ownPath(form.get("next"));
     const name = form.get("name") ?? "";
     // Before the check: a password that changes meanwhile is not the one that was checked.
-    const digest = this.#parts.digestOf(name);
+    const digest = this.#parts.digestOf(name, form.get("password") ?? "");
     const found = await this.#check(() => this.#byPassword(name, form.get("password") ?? ""));
     if (found === null || typeof found === "string") {
       await this.#slowDown(info, found ?? "");

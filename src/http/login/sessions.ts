@@ -8,7 +8,6 @@ import type { Clock, Random } from "../../platform/platform.ts";
 import type { Principal } from "../../security/principal.ts";
 import { toBase64 } from "../../security/sasl/scram_messages.ts";
 
-const COOKIE = "sluice_session";
 const SESSION_MS = 12 * 3_600_000;
 /** More sessions than people: the oldest ends for the next one. */
 const MAX_SESSIONS = 10_000;
@@ -20,8 +19,11 @@ export interface LoggedIn {
   readonly digest: string | null;
 }
 
-/** A value that changes with the user's password; null when there is no such user. */
-export type DigestOf = (name: string) => string | null;
+/**
+ * A value that changes with the user's password; null when there is no such user. A login also passes the typed
+ * password, for servers that store none.
+ */
+export type DigestOf = (name: string, password?: string) => string | null;
 
 interface Session extends LoggedIn {
   readonly endsMs: number;
@@ -32,8 +34,15 @@ export class Sessions {
   readonly #clock: Pick<Clock, "monotonicMs">;
   readonly #random: Random;
   readonly #digestOf: DigestOf;
+  readonly #cookie: string;
 
-  constructor(clock: Pick<Clock, "monotonicMs">, random: Random, digestOf: DigestOf) {
+  constructor(
+    clock: Pick<Clock, "monotonicMs">,
+    random: Random,
+    digestOf: DigestOf,
+    cookieName = "sluice_session",
+  ) {
+    this.#cookie = cookieName;
     this.#clock = clock;
     this.#random = random;
     this.#digestOf = digestOf;
@@ -47,12 +56,12 @@ export class Sessions {
       this.#sessions.delete(oldest!);
     }
     this.#sessions.set(id, { ...user, endsMs: this.#clock.monotonicMs() + SESSION_MS });
-    return cookie(id, SESSION_MS / 1000, isSecure);
+    return cookie(`${this.#cookie}=${id}`, SESSION_MS / 1000, isSecure);
   }
 
   /** The user of a request's cookie; null when it has none that counts. */
   find(request: Request): Principal | null {
-    const id = idIn(request);
+    const id = idIn(request, this.#cookie);
     const session = id === null ? undefined : this.#sessions.get(id);
     if (session === undefined) return null;
     if (this.#isGood(session)) return session.principal;
@@ -66,22 +75,22 @@ export class Sessions {
 
   /** Ends the session of a request and returns the header that removes its cookie. */
   end(request: Request, isSecure: boolean): string {
-    const id = idIn(request);
+    const id = idIn(request, this.#cookie);
     if (id !== null) this.#sessions.delete(id);
-    return cookie("", 0, isSecure);
+    return cookie(`${this.#cookie}=`, 0, isSecure);
   }
 }
 
-function idIn(request: Request): string | null {
+function idIn(request: Request, cookieName: string): string | null {
   const header = request.headers.get("cookie") ?? "";
   for (const part of header.split(";")) {
     const [name, value] = part.trim().split("=", 2);
-    if (name === COOKIE && value) return value;
+    if (name === cookieName && value) return value;
   }
   return null;
 }
 
-function cookie(value: string, maxAgeSeconds: number, isSecure: boolean): string {
+function cookie(nameAndValue: string, maxAgeSeconds: number, isSecure: boolean): string {
   const secure = isSecure ? "; Secure" : "";
-  return `${COOKIE}=${value}; Path=/; Max-Age=${maxAgeSeconds}; HttpOnly; SameSite=Strict${secure}`;
+  return `${nameAndValue}; Path=/; Max-Age=${maxAgeSeconds}; HttpOnly; SameSite=Strict${secure}`;
 }

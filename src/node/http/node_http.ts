@@ -15,7 +15,7 @@ import { hostNames } from "../../http/origin/host_names.ts";
 import { gateOf, HttpCounters } from "../../http/gate.ts";
 import { httpAddress, listenHttp } from "../../http/listen.ts";
 import { jsonAnswer } from "../../http/json.ts";
-import { HttpLoad } from "../../http/load.ts";
+import { HttpLoad, limitsOf } from "../../http/load.ts";
 import { loadApp } from "../../http/load_app.ts";
 import { registryListeners, registryOnly } from "../../http/registry/listeners.ts";
 import { formatAddress } from "../../platform/address.ts";
@@ -244,13 +244,4 @@ async function withLive(context: NodePart, loopDelay: LoopDelay): Promise<HttpCo
   const recorder = HistoryRecorder.of(whole);
   recorder.start();
   return whole;
-}
-
-function limitsOf(config: BrokerConfig) {
-  return {
-    maxBodyBytes: config.get("http.max.body.bytes"),
-    maxHeaderBytes: config.get("http.max.header.bytes"),
-    maxRequests: config.get("http.max.requests"),
-    maxQueuedBytes: config.get("http.max.queued.bytes"),
-  };
 }

@@ -1,7 +1,7 @@
 /** Moves all replicas away from a broker. */
 
+import { drainPlan } from "../../../admin/brokers.ts";
 import { type BalanceFacts, balanceFacts } from "../../../client/admin/balance_input.ts";
-import { type BalancePartition, planDrain } from "../../../placement/balance_plan.ts";
 import { cordonBroker } from "../../../client/admin/brokers.ts";
 import { listReassignments } from "../../../client/admin/reassignments.ts";
 import type { Cluster } from "../../../client/cluster.ts";
@@ -12,7 +12,6 @@ import type { ValuesOf } from "../../command.ts";
 import { type CliContext, ExitCode } from "../../context.ts";
 import { CommandError } from "../../exit.ts";
 import { argument, integer, message, toggle } from "../../options.ts";
-import { counted } from "../../output.ts";
 import { moveFlags } from "./flags.ts";
 import { checkBrokers, movePartitions, waitForMoves } from "./move_partitions.ts";
 import { type Move, movesOfPlan } from "./moves.ts";
@@ -27,39 +26,15 @@ export interface DrainOptions extends ValuesOf<typeof drainFlags> {
 
 /** The moves that empty a broker. Throws with advice when that is impossible. */
 export function drainMoves(facts: BalanceFacts, options: Omit<DrainOptions, "throttle">): Move[] {
-  const { node, fewerReplicas, givenUp = new Set() } = options;
-  checkBrokers([node], new Set(facts.brokers.map((one) => one.id)));
-  const partitions = facts.partitions.filter((one) => !givenUp.has(nameOf(one)))
-    .map((one) => ({ ...one, isFixed: false }));
-  const moves = movesOfPlan(planDrain({ ...facts, partitions }, node));
-  const moved = new Set(moves.map(keyOf));
-  const stuck = partitions.filter((one) => one.replicas.includes(node) && !moved.has(nameOf(one)));
-  const isOnly = ({ replicas }: BalancePartition) => replicas.length === 1;
-  const blocking = fewerReplicas ? stuck.filter(isOnly) : stuck;
-  if (blocking.length > 0) throw new CommandError(stuckText(node, blocking, blocking.some(isOnly)));
-  const withoutNode = stuck.map(({ topic, index, replicas }) => ({
-    topic,
-    index,
-    from: replicas,
-    to: replicas.filter((id) => id !== node),
-    sizeBytes: 0,
-  }));
-  return [...moves, ...movesOfPlan(withoutNode)];
-}
-
-function nameOf({ topic, index }: BalancePartition): string {
-  return `${topic}-${index}`;
-}
-
-function stuckText(node: number, stuck: readonly BalancePartition[], isOnly: boolean): string[] {
-  const [first, ...others] = stuck.map(nameOf);
-  const more = others.length === 0 ? "" : ` and ${counted(others.length, "other partition")}`;
-  return [
-    `no other broker can take the replica of ${first}${more} from broker ${node}`,
-    isOnly
+  checkBrokers([options.node], new Set(facts.brokers.map((one) => one.id)));
+  const { moves, obstacle } = drainPlan(facts, options.node, options);
+  if (obstacle === null) return movesOfPlan(moves);
+  throw new CommandError([
+    obstacle.text,
+    obstacle.isLastReplica
       ? "Add a broker first."
       : "Add a broker first, or reduce the replication factor with --fewer-replicas.",
-  ];
+  ]);
 }
 
 export async function setCordon(cluster: Cluster, node: number, isCordoned: boolean): Promise<void> {

@@ -3,7 +3,7 @@
 import { parseExact, printExact } from "../../../core/exact_json.ts";
 
 /** A refused request, with a message for the user. */
-export class ApiError extends Error {
+class ApiError extends Error {
   override readonly name = "ApiError";
   readonly status: number;
 

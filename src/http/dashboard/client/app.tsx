@@ -3,6 +3,10 @@
 
 import { render } from "preact";
 import { Frame } from "./frame.tsx";
+import { Access } from "./manage/access.tsx";
+import { Broker } from "./manage/broker.tsx";
+import { ProgramList, ProgramPage } from "./manage/programs.tsx";
+import { Schemas, Subject } from "./manage/schemas.tsx";
 import { Empty, PageHead, Panel } from "./parts/basics.tsx";
 import { Brokers } from "./screens/brokers.tsx";
 import { Flow } from "./screens/flow.tsx";
@@ -39,7 +43,13 @@ function Screen() {
     case "":
       return <Overview />;
     case "brokers":
-      return <Brokers />;
+      return name === undefined ? <Brokers /> : <Broker id={name} />;
+    case "schemas":
+      return name === undefined ? <Schemas /> : <Subject subject={name} />;
+    case "access":
+      return <Access tab={name} />;
+    case "programs":
+      return name === undefined ? <ProgramList /> : <ProgramPage name={name} />;
     case "topics":
       return name === undefined ? <Topics /> : <Topic />;
     case "groups":
@@ -58,9 +68,10 @@ function Screen() {
 }
 
 function App() {
+  // The key discards the state of a screen when another topic, group or subject opens.
   return (
     <Frame>
-      <Screen />
+      <Screen key={route.value.path.slice(0, 2).join("/")} />
     </Frame>
   );
 }

@@ -2,23 +2,33 @@
 /** The frame of every screen: the name, the navigation, the state of the connection. */
 
 import type { ComponentChildren } from "preact";
+import { visible } from "../../../core/visible.ts";
 import { Chip } from "./parts/basics.tsx";
 import { Icon, type IconName } from "./icons.tsx";
-import { connection, layout, problem, session } from "./state/live.ts";
+import { connection, hasRegistry, layout, problem, pulse, session } from "./state/live.ts";
 import { route } from "./state/route.ts";
 import { chooseTheme, type Theme, theme } from "./state/theme.ts";
-import { isStale, troubles } from "./state/view.ts";
+import { isStale, runsPrograms, troubles } from "./state/view.ts";
 
-const places: readonly { readonly path: string; readonly label: string; readonly icon: IconName }[] = [
+/** The screens; `isShown` hides those that this cluster or user has no data for. */
+const places: readonly {
+  readonly path: string;
+  readonly label: string;
+  readonly icon: IconName;
+  isShown?(): boolean;
+}[] = [
   { path: "", label: "Overview", icon: "overview" },
   { path: "brokers", label: "Brokers", icon: "brokers" },
   { path: "topics", label: "Topics", icon: "topics" },
   { path: "groups", label: "Groups", icon: "groups" },
+  { path: "schemas", label: "Schemas", icon: "schemas", isShown: () => hasRegistry.value },
+  { path: "programs", label: "Programs", icon: "programs", isShown: () => runsPrograms.value },
+  { path: "access", label: "Access", icon: "access" },
   { path: "flow", label: "Flow", icon: "flow" },
-  { path: "quorum", label: "Quorum", icon: "quorum" },
+  { path: "quorum", label: "Quorum", icon: "quorum", isShown: () => pulse.value?.isQuorumHidden !== true },
   { path: "manual", label: "Manual", icon: "manual" },
+  { path: "laboratory", label: "Lab", icon: "laboratory", isShown: () => session.value.demo },
 ];
-const laboratory = { path: "laboratory", label: "Lab", icon: "laboratory" } as const;
 
 const nextTheme: Readonly<Record<Theme, Theme>> = { system: "light", light: "dark", dark: "system" };
 const themeIcons: Readonly<Record<Theme, IconName>> = { system: "system", light: "sun", dark: "moon" };
@@ -40,7 +50,7 @@ function ThemeButton() {
 
 function Navigation() {
   const [current = ""] = route.value.path;
-  const shown = session.value.demo ? [...places, laboratory] : places;
+  const shown = places.filter(({ isShown }) => isShown?.() ?? true);
   return (
     <nav class="nav" aria-label="Screens">
       <ul>
@@ -79,9 +89,41 @@ function StaleNote() {
   );
 }
 
+/** With `sluice dashboard`: the cluster, links to the others, and the login. */
+function RemoteBar() {
+  const { remote } = session.value;
+  if (remote === undefined) return null;
+  return (
+    <div class="remote row small">
+      <nav class="row" aria-label="Clusters">
+        {remote.clusters.map(({ name, href }) => (
+          <a
+            key={name}
+            class="button compact"
+            href={href}
+            aria-current={name === remote.cluster ? "true" : undefined}
+          >
+            {name}
+          </a>
+        ))}
+      </nav>
+      {remote.isReadOnly && <Chip>Read-only</Chip>}
+      {remote.user !== null && (
+        <button
+          type="button"
+          class="button compact"
+          onClick={() => void fetch("logout", { method: "POST" }).finally(() => location.reload())}
+        >
+          Log out {visible(remote.user)}
+        </button>
+      )}
+    </div>
+  );
+}
+
 export function Frame({ children }: { children: ComponentChildren }) {
   return (
-    <div class="frame">
+    <div class={`frame ${session.value.remote?.isReadOnly ? "read-only" : ""}`}>
       <a
         class="skip"
         href="#content"
@@ -92,7 +134,7 @@ export function Frame({ children }: { children: ComponentChildren }) {
       >
         Skip to the content
       </a>
-      <div class="side">
+      <header class="side">
         <a class="brand" href="#/">
           <img src={document.querySelector<HTMLLinkElement>('link[rel="icon"]')?.href ?? ""} alt="" />
           Sluice
@@ -103,14 +145,18 @@ export function Frame({ children }: { children: ComponentChildren }) {
             <Verdict />
           </span>
           <span class="of-cluster">
-            {layout.value === null ? "" : `Sluice ${layout.value.software}, by broker ${layout.value.nodeId}`}
+            {layout.value &&
+              `Sluice ${layout.value.software}${
+                layout.value.nodeId < 0 ? "" : `, by broker ${layout.value.nodeId}`
+              }`}
           </span>
           <span>
             <ThemeButton />
           </span>
         </footer>
-      </div>
+      </header>
       <main class="main" id="content">
+        <RemoteBar />
         <StaleNote />
         {children}
       </main>

@@ -1,6 +1,7 @@
 /** The libraries of the page. They are bundled apart, so that their minified text changes only with their versions. */
 
 export * from "@preact/signals";
+export { diffLines } from "diff";
 export * from "preact";
 export * from "preact/hooks";
 export { jsx, jsxs } from "preact/jsx-runtime";

@@ -1,8 +1,9 @@
 /** The routes that even out a cluster: what would be moved, and moving it. */
 
+import { moveOf, plannedMove } from "../../../admin/brokers.ts";
 import { runSteps } from "../../../core/runner.ts";
 import { balanceFacts } from "../../../client/admin/balance_input.ts";
-import { balanceSteps, type PartitionMove } from "../../../placement/balance_plan.ts";
+import { balanceSteps } from "../../../placement/balance_plan.ts";
 import { alterReassignments } from "../../../client/admin/reassignments.ts";
 import type { Cluster } from "../../../client/cluster.ts";
 import { BrokerError } from "../../../client/errors.ts";
@@ -18,7 +19,6 @@ import {
   type Infer,
   integer,
   list,
-  named,
   nullable,
   optional,
   string,
@@ -36,16 +36,6 @@ const maxMoves = optional(
   }),
 );
 
-const plannedMove = named(
-  "PlannedMove",
-  struct({
-    topic: string(),
-    partition: partitionIndex,
-    from: list(integer(), { description: "The brokers that have it." }),
-    to: list(integer(), { description: "The brokers that are to have it, the preferred leader first." }),
-    sizeBytes: nullable(integer({ description: "Of one replica; null when nobody tells." })),
-  }),
-);
 const plan = struct({ moves: list(plannedMove) });
 
 async function planned(cluster: Cluster, most: number | undefined): Promise<Infer<typeof plannedMove>[]> {
@@ -53,10 +43,6 @@ async function planned(cluster: Cluster, most: number | undefined): Promise<Infe
   const steps = balanceSteps(await balanceFacts(cluster), options);
   const moves = await runSteps(steps, { loop: cluster.options, what: "GET /admin/assignment-plan" });
   return moves.map(moveOf);
-}
-
-function moveOf({ topic, index, from, to, sizeBytes }: PartitionMove): Infer<typeof plannedMove> {
-  return { topic, partition: index, from: [...from], to: [...to], sizeBytes: sizeBytes ?? null };
 }
 
 export const assignmentPlanRoute = route({

@@ -3,6 +3,8 @@
 
 import type { ComponentChildren } from "preact";
 import { useEffect, useRef } from "preact/hooks";
+import { visible } from "../../../../core/visible.ts";
+import type { Answer } from "../state/answer.ts";
 
 export type Tone = "words" | "plain" | "good" | "warn" | "bad" | "accent" | "quiet";
 
@@ -26,7 +28,7 @@ export function PageHead(
     <div class="page-head">
       <div>
         {crumb && <a class="crumb" href={crumb.href}>{crumb.label}</a>}
-        <h1 ref={heading} tabIndex={-1}>{title}</h1>
+        <h1 ref={heading} tabIndex={-1}>{visible(title)}</h1>
         {lead && <p>{lead}</p>}
       </div>
       {children && <div class="actions">{children}</div>}
@@ -72,6 +74,18 @@ export function Empty({ title, children }: { title: string; children?: Component
       <h2>{title}</h2>
       {children}
     </div>
+  );
+}
+
+/** The answer of a request, its error, or that it is loading. */
+export function Loaded<T>(
+  { of: { answer, problem }, children }: { of: Answer<T>; children: (answer: T) => ComponentChildren },
+) {
+  return (
+    <>
+      {problem !== null && <Note tone="bad">{problem}</Note>}
+      {answer !== null ? children(answer) : problem === null && <p class="quiet">Loading</p>}
+    </>
   );
 }
 

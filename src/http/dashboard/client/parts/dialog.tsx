@@ -95,6 +95,27 @@ export function DialogButton(
   );
 }
 
+/** A button that asks before it sends a request without further input. */
+export function ConfirmButton(
+  { label, name, look = "compact danger", run, children }: {
+    label: string;
+    name: string;
+    look?: string;
+    run: () => Promise<void>;
+    children: ComponentChildren;
+  },
+) {
+  return (
+    <DialogButton label={label} name={name} look={look}>
+      {(close) => (
+        <FormDialog title={name} action={label} danger onSubmit={run} onClose={close}>
+          <p>{children}</p>
+        </FormDialog>
+      )}
+    </DialogButton>
+  );
+}
+
 /** Deletes what is at an address after the user has typed its name, and opens the list of those that are left. */
 export function DeleteDialog(
   { title, name, address, list, onClose, children }: {

@@ -2,6 +2,7 @@
 /** Tables: any one, one that is described by its columns, and one that the reader can sort. */
 
 import type { ComponentChildren } from "preact";
+import { visible } from "../../../../core/visible.ts";
 import { useAddress } from "../state/route.ts";
 
 /** A wide table that scrolls on a narrow window, by keyboard too. `heads` are its `th` elements. */
@@ -50,12 +51,15 @@ interface RowsProps<T> {
   readonly class?: string;
   readonly rows: readonly T[];
   /** What tells a row from the others. */
-  readonly keyOf: (row: T) => string | number;
+  readonly keyOf: (row: NoInfer<T>) => string | number;
 }
+
+/** Names from the cluster may contain control characters. */
+const shown = (cell: ComponentChildren) => typeof cell === "string" ? visible(cell) : cell;
 
 export function ColumnTable<T>(
   { label, class: look, rows, keyOf, columns, heads = headsOf(columns) }: RowsProps<T> & {
-    columns: readonly Column<T>[];
+    columns: readonly Column<NoInfer<T>>[];
     heads?: ComponentChildren;
   },
 ) {
@@ -63,7 +67,7 @@ export function ColumnTable<T>(
     <Table label={label} class={look} heads={heads}>
       {rows.map((row) => (
         <tr key={keyOf(row)}>
-          {columns.map(({ head, class: look, cell }) => <td key={head} class={look}>{cell(row)}</td>)}
+          {columns.map(({ head, class: look, cell }) => <td key={head} class={look}>{shown(cell(row))}</td>)}
         </tr>
       ))}
     </Table>
@@ -115,8 +119,8 @@ export function SortedTable<T>(
       </th>
     );
   });
-  const shown = columns.map(({ value, cell = value, ...column }) => ({ ...column, cell }));
-  return <ColumnTable {...others} rows={sorted.slice(0, most)} columns={shown} heads={heads} />;
+  const cells = columns.map(({ value, cell = value, ...column }) => ({ ...column, cell }));
+  return <ColumnTable {...others} rows={sorted.slice(0, most)} columns={cells} heads={heads} />;
 }
 
 function compare(a: string | number, b: string | number): number {

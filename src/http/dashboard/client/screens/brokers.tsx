@@ -3,6 +3,8 @@
 
 import { bytes, count } from "../format.ts";
 import { Bar, Chip, Empty, PageHead, Panel } from "../parts/basics.tsx";
+import { BalanceButton } from "../manage/broker.tsx";
+import { hrefOf } from "../state/route.ts";
 import { layout, storage } from "../state/live.ts";
 import { type BrokerView, brokerViews } from "../state/view.ts";
 import { PartitionMap } from "./partition_map.tsx";
@@ -53,7 +55,9 @@ function BrokerCard({ broker }: { broker: BrokerView }) {
   return (
     <article class={`broker ${broker.isFenced ? "fenced" : ""}`} aria-label={`Broker ${id}`}>
       <div class="row">
-        <h3 class="broker-name">Broker {id}</h3>
+        <h3 class="broker-name">
+          <a href={hrefOf(["brokers", id])}>Broker {id}</a>
+        </h3>
         <BrokerState broker={broker} />
       </div>
       <p class="row small">
@@ -85,8 +89,10 @@ export function Brokers() {
     <>
       <PageHead
         title="Brokers"
-        lead="Who is there, who leads, and whose copies are in sync. Controllers vote on the metadata; one of them is active."
-      />
+        lead="The brokers with their leaders and replicas. Controllers vote on the metadata; one of them is active."
+      >
+        {brokers.length > 1 && <BalanceButton />}
+      </PageHead>
       <div class="stack">
         {brokers.length === 0 && (
           <Panel>
@@ -96,7 +102,7 @@ export function Brokers() {
         <div class="racks">
           {[...racks].map(([rack, members]) => (
             <section key={rack} class="rack" aria-label={rack === NO_RACK ? rack : `Rack ${rack}`}>
-              {(racks.size > 1 || rack !== NO_RACK) && <h2>{rack}</h2>}
+              <h2 class={racks.size > 1 || rack !== NO_RACK ? "" : "hidden"}>{rack}</h2>
               <div class="rack-brokers">
                 {members.map((broker) => <BrokerCard key={broker.id} broker={broker} />)}
               </div>

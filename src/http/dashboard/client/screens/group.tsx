@@ -13,7 +13,7 @@ import { DeleteGroup, ResetGroup } from "./group_reset.tsx";
 import { GroupStores } from "./group_stores.tsx";
 import { GroupTopology } from "./group_topology.tsx";
 import { GroupState } from "./groups.tsx";
-import { Programs } from "./programs.tsx";
+import { Programs } from "../manage/programs.tsx";
 
 function ownerOf(group: GroupView, topic: string, partition: number): string {
   const owner = group.members.find(({ assigned }) =>

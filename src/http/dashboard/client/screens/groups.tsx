@@ -6,7 +6,7 @@ import { count, plural, rate } from "../format.ts";
 import { Chip, Empty, PageHead, Panel, type Tone } from "../parts/basics.tsx";
 import { TextField } from "../parts/fields.tsx";
 import { type SortableColumn, SortedTable } from "../parts/table.tsx";
-import { Programs } from "./programs.tsx";
+import { Programs } from "../manage/programs.tsx";
 import { beat, groups as known, latestRate } from "../state/live.ts";
 import { hrefOf, useAddress } from "../state/route.ts";
 import { type GroupView, groupViews } from "../state/view.ts";

@@ -56,7 +56,7 @@ function Totals() {
         { label: "Records to groups", value: rate(latestRate("out")) },
         { label: "Lag of all groups", value: compact(lag) },
         { label: "Stored, one copy", value: bytes(stored) },
-        { label: "Clients here", value: count(now?.local?.totals.connections) },
+        ...now?.local ? [{ label: "Clients here", value: count(now.local.totals.connections) }] : [],
       ]}
     />
   );
@@ -135,6 +135,8 @@ const charts: readonly Shown[] = [
 
 export function Overview() {
   const isEmpty = layout.value !== null && topicViews.value.every(({ isInternal }) => isInternal);
+  // The other charts are about the node that serves the page.
+  const hasNode = layout.value?.nodeId !== -1 && pulse.value?.isQuorumHidden !== true;
   const node = layout.value?.nodeId ?? UNKNOWN;
   return (
     <>
@@ -146,7 +148,7 @@ export function Overview() {
         {isEmpty && <FirstRecord />}
         <OpenTransactions />
         <div class="grid">
-          {charts.map(({ aside, ...chart }) => (
+          {charts.slice(0, hasNode ? undefined : 1).map(({ aside, ...chart }) => (
             <Panel key={chart.title} title={chart.title} aside={aside(node)}>
               <Chart {...chart} />
             </Panel>
@@ -158,7 +160,7 @@ export function Overview() {
             <Lagging />
           </Panel>
         </div>
-        <NodePanel />
+        {hasNode && <NodePanel />}
       </div>
     </>
   );

@@ -132,7 +132,9 @@ export function Quorum() {
             },
             { label: "Epoch", value: count(quorum?.leaderEpoch) },
             { label: "High watermark", value: count(quorum?.highWatermark) },
-            { label: "Applied here", value: count(pulse.value?.metadataOffset) },
+            ...pulse.value?.metadataOffset === -1
+              ? []
+              : [{ label: "Applied here", value: count(pulse.value?.metadataOffset) }],
           ]}
         />
         <Panel title="Voters and observers" flush>

@@ -5,8 +5,9 @@ import { useSignal } from "@preact/signals";
 import { path } from "../api.ts";
 import { bytes, compact, count, rate } from "../format.ts";
 import { Empty, Figures, PageHead, Panel, Tabs } from "../parts/basics.tsx";
+import { CloneDialog, TopicClients, TrimDialog } from "../manage/topic_clients.tsx";
 import { Chart, SpanChoice } from "../parts/chart.tsx";
-import { DeleteDialog } from "../parts/dialog.tsx";
+import { DeleteDialog, DialogButton } from "../parts/dialog.tsx";
 import { beat, latestRate, layout } from "../state/live.ts";
 import { hrefOf, route, visits } from "../state/route.ts";
 import { groupViews, type TopicView, topicViews } from "../state/view.ts";
@@ -14,10 +15,13 @@ import { OpenTransactions } from "./open_transactions.tsx";
 import { PartitionTable, RemoteFailures } from "./partition_table.tsx";
 import { ProduceDialog } from "./produce.tsx";
 import { Records } from "../records/records.tsx";
-import { TopicConfigs } from "./topic_configs.tsx";
+import { TopicConfigs } from "../manage/configs.tsx";
 import { TopicHealth } from "./topics.tsx";
 
-const tabs = [["", "Partitions"], ["records", "Records"], ["configs", "Configs"]] as const;
+const tabs = [["", "Partitions"], ["records", "Records"], ["clients", "Clients"], [
+  "configs",
+  "Configs",
+]] as const;
 
 function Partitions({ topic }: { topic: TopicView }) {
   const readers = groupViews.value.filter(({ topics }) => topics.includes(topic.name));
@@ -90,6 +94,16 @@ export function Topic() {
           Send a record
         </button>
         {!topic.isInternal && (
+          <>
+            <DialogButton label="Clone">
+              {(close) => <CloneDialog topic={name} onClose={close} />}
+            </DialogButton>
+            <DialogButton label="Trim">
+              {(close) => <TrimDialog topic={name} partitions={topic.partitions.length} onClose={close} />}
+            </DialogButton>
+          </>
+        )}
+        {!topic.isInternal && (
           <button
             type="button"
             class="button changes danger"
@@ -125,6 +139,7 @@ export function Topic() {
         </div>
       )}
       {tab === "records" && <Records key={`${name}/${visits.value}`} topic={topic} />}
+      {tab === "clients" && <TopicClients topic={name} />}
       {tab === "configs" && <TopicConfigs key={name} topic={topic} />}
     </>
   );

@@ -12,6 +12,7 @@ import type {
   TopicLayout,
 } from "../../picture.ts";
 import { totalLag } from "../../../../core/lag.ts";
+import { PROGRAMS_TOPIC } from "../../../../protocol/records/stream_programs.ts";
 import { count, plural } from "../format.ts";
 import { connection, groups, layout, pulse, storage } from "./live.ts";
 
@@ -66,6 +67,11 @@ export const groupViews = computed(() => groupsOf(groups.value));
 export const topicShapes = computed(() => topicsOf(layout.value, null, null));
 /** The partitions of {@link topicShapes}. */
 export const partitionShapes = computed(() => topicShapes.value.flatMap(({ partitions }) => partitions));
+
+/** Whether the cluster runs deployed programs, and the user may see their topic. */
+export const runsPrograms = computed(() =>
+  layout.value?.topics.some(({ name }) => name === PROGRAMS_TOPIC) === true
+);
 
 function healthOf({ leader, isr, replicas }: PartitionLayout, minIsr: number): PartitionHealth {
   if (leader < 0) return "offline";

@@ -1,0 +1,121 @@
+/** The clusters of `sluice dashboard`, and the access to each: with the command's login, or with that of a user. */
+
+import { messageOf, UsageError } from "../../core/errors.ts";
+import type { AccessFor } from "../../http/remote/logins.ts";
+import type { RemoteCluster } from "../../http/remote/server.ts";
+import type { RemoteAccess } from "../../http/remote/site.ts";
+import { Problem } from "../../http/rest/problem.ts";
+import { RegistryError } from "../../registry/errors.ts";
+import { formatAddress } from "../../platform/address.ts";
+import { clientSettings } from "../access.ts";
+import { clientOf, withClientConfig } from "../connect.ts";
+import { type CliContext, ExitCode, sayLine } from "../context.ts";
+import { contextFile, contextNames } from "../context_files.ts";
+import { CommandError } from "../exit.ts";
+import { jaasOfUser } from "../login.ts";
+import { openSchemasLater } from "../shared/schemas/later_sources.ts";
+import { openRegistry } from "../shared/schemas/registry.ts";
+import { type RegistryClient, RegistryRefusal } from "../shared/schemas/registry_client.ts";
+import type { DashboardOptions } from "./command.ts";
+
+/** The cluster that the command would use anyway, and then the other contexts if that one is a context. */
+export async function clustersOf(
+  given: DashboardOptions,
+  context: CliContext,
+  { hasLogin }: { readonly hasLogin: boolean },
+): Promise<RemoteCluster[]> {
+  const open = (options: DashboardOptions) =>
+    hasLogin ? accessForUsers(options, context) : accessOf(options, context);
+  const { options, inUse } = await withClientConfig(given, context);
+  const access = await open(options);
+  if (inUse === null) {
+    // Any login gives the addresses.
+    const { options: { bootstrap } } = typeof access === "function" ? await access("nobody", "none") : access;
+    return [{ name: formatAddress(bootstrap[0]!).replaceAll(/[^\w.:-]/g, ""), access }];
+  }
+  const clusters = [{ name: inUse.name, access }];
+  for (const name of contextNames(context).sort().filter((name) => name !== inUse.name)) {
+    try {
+      // The flags for one cluster must not send its password to the others.
+      const own = {
+        user: undefined,
+        passwordFile: undefined,
+        ca: undefined,
+        cert: undefined,
+        registry: undefined,
+        set: [],
+      };
+      clusters.push({
+        name,
+        access: await open({ ...given, ...own, clientConfig: contextFile(name, context) }),
+      });
+    } catch (error) {
+      if (!(error instanceof UsageError || error instanceof CommandError)) throw error;
+      await sayLine(context, `${context.command}: the context "${name}" is left out: ${messageOf(error)}`);
+    }
+  }
+  return clusters;
+}
+
+async function accessOf(options: DashboardOptions, context: CliContext): Promise<RemoteAccess> {
+  const { client } = await clientOf(options, context);
+  let opening: Promise<RegistryClient> | null = null;
+  // After a failure the next request tries again: the cluster may have been down.
+  const registry = () =>
+    opening ??= openRegistry(options, context).catch((error) => {
+      opening = null;
+      throw error;
+    });
+  return {
+    options: { ...client, clientId: "sluice-dashboard" },
+    registry: {
+      exists: () => registry().then(() => true, () => false),
+      ask: (method, path, body) => registry().then((one) => one.ask(method, path, body)).catch(asProblem),
+    },
+    openSchemas(cluster) {
+      const schemas = openSchemasLater(cluster, options, context);
+      return {
+        ...schemas,
+        newest: (subject) => schemas.newest(subject).catch(asProblem),
+        register: (subject, body) => schemas.register(subject, body).catch(asProblem),
+      };
+    },
+  };
+}
+
+/** Converts the errors of the commands' registry client to those of the server. */
+function asProblem(error: unknown): never {
+  if (error instanceof RegistryRefusal) throw new RegistryError(error.code, error.message);
+  if (!(error instanceof CommandError)) throw error;
+  if (error.exitCode === ExitCode.UNREACHABLE) throw new Problem(503, error.message);
+  throw new Problem(404, `no schema registry is known; "sluice dashboard --registry URL" names one`);
+}
+
+/** Throws {@link UsageError} unless the cluster checks the password of each user: nobody may act with another login. */
+async function accessForUsers(options: DashboardOptions, context: CliContext): Promise<AccessFor> {
+  const settings = clientSettings(options, context);
+  const protocol = settings.get("security.protocol")?.toUpperCase() ?? "SASL_";
+  const mechanism = settings.get("sasl.mechanism")?.toUpperCase() ?? "PLAIN";
+  const obstacle = !protocol.startsWith("SASL_")
+    ? `security.protocol=${protocol}`
+    : /^(PLAIN|SCRAM-SHA-\d+)$/.test(mechanism)
+    ? null
+    : `sasl.mechanism=${mechanism}`;
+  if (obstacle !== null) {
+    throw new UsageError(
+      `people cannot log in with a password when the cluster has ${obstacle}; expected a loopback address, or ` +
+        "--no-login, with which everybody acts with the login of this command",
+    );
+  }
+  const accessFor: AccessFor = (name, password) => {
+    const set = [
+      ...options.set,
+      ["sasl.jaas.config", jaasOfUser(name, password)] as const,
+      ["basic.auth.credentials.source", "SASL_INHERIT"] as const,
+    ];
+    return accessOf({ ...options, user: undefined, set }, context);
+  };
+  // Invalid TLS settings fail at the start, not at the first login.
+  await accessFor("nobody", "none");
+  return accessFor;
+}

@@ -1,0 +1,48 @@
+/** `sluice dashboard`: its flags. */
+
+import { defineCommand, type ValuesOf } from "../command.ts";
+import { connectionFlags, type ConnectionOptions } from "../connect.ts";
+import { address, message, multiple, option, optional, string, toggle, valueOf } from "../options.ts";
+import { parseUrl } from "../shared/schemas/registry_url.ts";
+
+const flags = {
+  http: optional(option("--http", address, {
+    description:
+      message`Where to serve (127.0.0.1:8080 unless set, or a free port when that is taken). Beyond loopback, people log in as users of the cluster.`,
+  })),
+  httpTls: optional(option("--http-tls", string({ metavar: "FILE" }), {
+    description: message`Serve HTTPS with the certificate and the private key in this PEM file.`,
+  })),
+  hosts: multiple(option("--allow-host", string({ metavar: "NAME" }), {
+    description:
+      message`A name under which browsers reach it, beside localhost and this machine's name. May be repeated.`,
+  })),
+  login: toggle("--login", message`Ask for a login on loopback, too, such as behind a proxy.`),
+  noLogin: toggle(
+    "--no-login",
+    message`Never ask for a login: everybody acts with the login of this command.`,
+  ),
+  readOnly: toggle("--read-only", message`Refuse every request that could change something.`),
+  registry: optional(option("--registry", valueOf("URL", parseUrl), {
+    description:
+      message`The schema registry. Otherwise that of SLUICE_REGISTRY, the context, or the cluster.`,
+  })),
+};
+
+export type DashboardOptions = ValuesOf<typeof flags> & ConnectionOptions;
+
+export const dashboardCommand = defineCommand({
+  options: flags,
+  sharedOptions: connectionFlags,
+  description:
+    message`Serves the dashboard and REST for any Kafka cluster. Unless flags or variables name a cluster, it serves all contexts, with a switch between them. Ctrl-C ends it.`,
+  examples: [
+    ["sluice dashboard -b kafka-1:9092", "One cluster, at http://127.0.0.1:8080"],
+    ["sluice dashboard --read-only", "All contexts, without changes"],
+    [
+      "sluice dashboard -b kafka-1:9092 --http 0.0.0.0:8443 --http-tls web.pem",
+      "For a team: people log in as themselves",
+    ],
+  ],
+  run: async (options, context) => await (await import("./run.ts")).runDashboard(options, context),
+});

@@ -1,0 +1,71 @@
+/** Runs `sluice dashboard`. */
+
+import { UsageError } from "../../core/errors.ts";
+import { listenHttp } from "../../http/listen.ts";
+import { RemoteServer } from "../../http/remote/server.ts";
+import { formatAddress, isLoopback } from "../../platform/address.ts";
+import type { HttpTls } from "../../platform/http.ts";
+import { ClientConfig, type ClientConfigName } from "../../config/client_config.ts";
+import { tlsMaterial } from "../../security/ssl_configs.ts";
+import { personLogger } from "../connect.ts";
+import { type CliContext, print, sayLine } from "../context.ts";
+import { listenForInterrupts } from "../interrupt.ts";
+import { clustersOf } from "./clusters.ts";
+import type { DashboardOptions } from "./command.ts";
+
+const DEFAULT_ADDRESS = { host: "127.0.0.1", port: 8080 };
+/** How long open responses may take after Ctrl-C, in milliseconds. */
+const STOP_GRACE_MS = 1_000;
+
+export async function runDashboard(options: DashboardOptions, context: CliContext): Promise<void> {
+  const { platform, process } = context;
+  if (platform.http === undefined) throw new UsageError("HTTP is not supported on this platform");
+  if (options.login && options.noLogin) throw new UsageError("expected either --login or --no-login");
+  const address = options.http ?? DEFAULT_ADDRESS;
+  const isOpen = !isLoopback(address.host);
+  const hasLogin = options.login || (isOpen && !options.noLogin);
+  if (hasLogin && options.user !== undefined) {
+    throw new UsageError("--user has no effect when people log in as themselves");
+  }
+  const tls = options.httpTls === undefined ? undefined : await tlsOf(options.httpTls, context);
+  const logger = personLogger(context);
+  const remote = new RemoteServer(await clustersOf(options, context, { hasLogin }), {
+    platform,
+    logger,
+    isReadOnly: options.readOnly,
+    hostNames: [address.host, process.hostName(), ...options.hosts],
+  });
+  const server = await listenHttp(
+    platform.http,
+    { address, isChosen: options.http !== undefined, tls },
+    remote.handler,
+    logger,
+  );
+  const { promise: stopped, resolve } = Promise.withResolvers<void>();
+  const interrupts = listenForInterrupts(context, resolve);
+  try {
+    if (isOpen && hasLogin && tls === undefined) {
+      await sayLine(context, "warning: browsers send passwords unencrypted; --http-tls FILE serves HTTPS");
+    }
+    await print(
+      context,
+      `dashboard at ${tls === undefined ? "http" : "https"}://${formatAddress(server.address)}/\n`,
+    );
+    await stopped;
+  } finally {
+    remote.close();
+    await server.stop(STOP_GRACE_MS);
+    interrupts.release();
+  }
+}
+
+async function tlsOf(file: string, { platform }: CliContext): Promise<HttpTls> {
+  if (platform.tls === undefined) throw new UsageError("--http-tls: TLS is not supported on this platform");
+  const config = new ClientConfig(new Map([["ssl.keystore.location", file]]));
+  const material = await tlsMaterial({
+    get: (name) => config.get(name as ClientConfigName) as never,
+    readFile: (path) => platform.disk.readFile(path),
+  });
+  const side = { context: await platform.tls.context(material), clientAuth: "none" } as const;
+  return { side: () => side, onChange: () => {} };
+}

@@ -1,0 +1,366 @@
+/** @jsxImportSource preact */
+/** Access: users, ACLs and quotas, and the check of who may do what. */
+
+import { useSignal } from "@preact/signals";
+import type { AclRule, listAcls } from "../../../../admin/access/acls.ts";
+import type { explainAccess } from "../../../../admin/access/explain.ts";
+import type { listQuotas } from "../../../../admin/access/quotas.ts";
+import type { listUsers } from "../../../../admin/access/users.ts";
+import type { OutputOf } from "../../../../admin/operation.ts";
+import { visible } from "../../../../core/visible.ts";
+import { path, request } from "../api.ts";
+import { Chip, Empty, Loaded, PageHead, Panel, Tabs } from "../parts/basics.tsx";
+import { ConfirmButton, DialogButton, FormDialog } from "../parts/dialog.tsx";
+import { Check, Choice, TextField } from "../parts/fields.tsx";
+import { type Column, ColumnTable } from "../parts/table.tsx";
+import { useAnswer } from "../state/answer.ts";
+import { hrefOf, noteInAddress, route, useAddress } from "../state/route.ts";
+
+const MAX_ROWS = 500;
+const RESOURCE_HINT = "topic:orders, group:billing-*, transaction:pay-1 or cluster";
+const QUOTAS = [
+  "producer_byte_rate",
+  "consumer_byte_rate",
+  "request_percentage",
+  "controller_mutation_rate",
+  "connection_creation_rate",
+];
+
+interface DialogProps {
+  readonly onDone: () => void;
+  readonly onClose: () => void;
+}
+
+/** The fields that are not empty. */
+const filled = (fields: Readonly<Record<string, string | null>>) =>
+  Object.fromEntries(Object.entries(fields).filter(([, text]) => text)) as Record<string, string>;
+
+/** A table of the rows that contain `find` in any field. */
+function Listing<T>(
+  { label, rows, columns, find = "" }: {
+    label: string;
+    rows: readonly T[];
+    columns: readonly Column<NoInfer<T>>[];
+    find?: string;
+  },
+) {
+  const shown = rows.filter((row) =>
+    Object.values(row as object).some((field) => String(field).toLowerCase().includes(find.toLowerCase()))
+  );
+  return (
+    <Panel flush>
+      {shown.length === 0
+        ? <Empty title={`No ${label.toLowerCase().replace("acls", "ACLs")}`} />
+        : (
+          <ColumnTable
+            label={label}
+            rows={shown.slice(0, MAX_ROWS)}
+            keyOf={(row) => JSON.stringify(row)}
+            columns={columns}
+          />
+        )}
+      {shown.length > MAX_ROWS && <p class="quiet more">The first {MAX_ROWS} of {shown.length} are shown.</p>}
+    </Panel>
+  );
+}
+
+const verdict = (isAllowed: boolean) => (
+  <Chip tone={isAllowed ? "good" : "bad"}>{isAllowed ? "allow" : "deny"}</Chip>
+);
+const userLink = (user: string) => <a href={hrefOf(["access", "check"], { user })}>{visible(user)}</a>;
+
+/** Creates a user, or with `user` changes the password. */
+function PasswordDialog({ user, onDone, onClose }: DialogProps & { user?: string }) {
+  const [name, password] = [useSignal(user ?? ""), useSignal("")];
+  const save = () =>
+    request(user === undefined ? "POST" : "PATCH", path("users", name.value), { password: password.value })
+      .then(onDone);
+  return (
+    <FormDialog
+      title={user === undefined ? "Create a user" : "Change the password"}
+      action="Save"
+      ready={name.value !== "" && password.value !== ""}
+      onSubmit={save}
+      onClose={onClose}
+    >
+      <TextField label="Name" value={name} disabled={user !== undefined} />
+      <TextField label="Password" type="password" value={password} />
+    </FormDialog>
+  );
+}
+
+function Users({ find }: { find: string }) {
+  const users = useAnswer<OutputOf<typeof listUsers>>("/users");
+  const actions = ({ name }: { name: string }) => (
+    <div class="actions">
+      <DialogButton label="Password" name={`Password of ${name}`} look="compact">
+        {(close) => <PasswordDialog user={name} onDone={users.askAgain} onClose={close} />}
+      </DialogButton>
+      <ConfirmButton
+        label="Delete"
+        name={`Delete ${name}`}
+        run={() => request("DELETE", path("users", name)).then(users.askAgain)}
+      >
+        The user cannot log in any more. Their ACLs and quotas stay.
+      </ConfirmButton>
+    </div>
+  );
+  return (
+    <Loaded of={users}>
+      {(answer) => (
+        <>
+          <div>
+            <DialogButton label="Create a user" look="main-action">
+              {(close) => <PasswordDialog onDone={users.askAgain} onClose={close} />}
+            </DialogButton>
+          </div>
+          <Listing
+            label="Users"
+            rows={answer.users.map(({ name, mechanisms }) => ({
+              name,
+              mechanisms: mechanisms.map((one) => one.name).join(", "),
+            }))}
+            find={find}
+            columns={[
+              { head: "User", class: "wrap", cell: ({ name }) => userLink(name) },
+              { head: "Mechanisms", class: "wrap", cell: ({ mechanisms }) => mechanisms },
+              { head: "Actions", isHeadHidden: true, cell: actions },
+            ]}
+          />
+        </>
+      )}
+    </Loaded>
+  );
+}
+
+function AclDialog({ onDone, onClose }: DialogProps) {
+  const [user, operations, resource, host, deny] = [
+    useSignal(""),
+    useSignal("read"),
+    useSignal(""),
+    useSignal(""),
+    useSignal(false),
+  ];
+  const add = () =>
+    request("POST", "/acls", {
+      ...filled({ user: user.value, host: host.value }),
+      operations: operations.value.split(","),
+      resources: [resource.value],
+      deny: deny.value,
+    }).then(onDone);
+  return (
+    <FormDialog
+      title="Add an ACL"
+      action="Add"
+      ready={user.value !== "" && resource.value !== ""}
+      onSubmit={add}
+      onClose={onClose}
+    >
+      <TextField label="User" value={user} hint="* is everybody" />
+      <TextField
+        label="Operations"
+        value={operations}
+        hint="read, write, describe, create, delete, alter, describe-configs, alter-configs or all"
+      />
+      <TextField label="Resource" value={resource} hint={RESOURCE_HINT} />
+      <TextField label="Host" value={host} hint="An address or a range; by default all" />
+      <Check label="Deny it, whatever other ACLs allow" value={deny} />
+    </FormDialog>
+  );
+}
+
+function Acls({ find }: { find: string }) {
+  const acls = useAnswer<OutputOf<typeof listAcls>>("/acls");
+  const removeButton = ({ principal: user, permission, operation, resource, host }: AclRule) => {
+    const query = new URLSearchParams({ user, permission, operations: operation, resources: resource, host });
+    return (
+      <ConfirmButton
+        label="Remove"
+        name={`Remove ${permission} ${user} ${operation} ${resource}`}
+        run={() => request("DELETE", `/acls?${query}`).then(acls.askAgain)}
+      >
+        This applies at once, also to open connections.
+      </ConfirmButton>
+    );
+  };
+  return (
+    <Loaded of={acls}>
+      {(answer) => (
+        <>
+          <div>
+            <DialogButton label="Add an ACL" look="main-action">
+              {(close) => <AclDialog onDone={acls.askAgain} onClose={close} />}
+            </DialogButton>
+          </div>
+          <Listing
+            label="ACLs"
+            rows={answer.acls}
+            find={find}
+            columns={[
+              { head: "User", class: "wrap", cell: ({ user }) => userLink(user) },
+              { head: "Permission", cell: ({ permission }) => verdict(permission === "allow") },
+              { head: "Operation", cell: ({ operation }) => operation },
+              {
+                head: "Resource",
+                class: "wrap",
+                cell: ({ resource }) => (
+                  <a href={hrefOf(["access", "check"], { resource })}>{visible(resource)}</a>
+                ),
+              },
+              { head: "Host", cell: ({ host }) => host },
+              { head: "Actions", isHeadHidden: true, cell: removeButton },
+            ]}
+          />
+        </>
+      )}
+    </Loaded>
+  );
+}
+
+function QuotaDialog({ onDone, onClose }: DialogProps) {
+  const [user, clientId, ip, name, limit] = [
+    useSignal(""),
+    useSignal(""),
+    useSignal(""),
+    useSignal(QUOTAS[0]!),
+    useSignal(""),
+  ];
+  const save = () =>
+    request("PATCH", "/quotas", {
+      ...filled({ user: user.value, clientId: clientId.value, ip: ip.value }),
+      limits: { [name.value]: Number(limit.value) },
+    }).then(onDone);
+  return (
+    <FormDialog
+      title="Set a quota"
+      action="Set"
+      ready={Number(limit.value) > 0}
+      onSubmit={save}
+      onClose={onClose}
+    >
+      <TextField label="User" value={user} hint="* is the default for all others" />
+      <TextField label="Client id" value={clientId} />
+      <TextField label="Address" value={ip} />
+      <Choice label="Quota" value={name} options={QUOTAS.map((one) => [one, one])} />
+      <TextField label="Limit" value={limit} hint="For each broker; rates are per second" />
+    </FormDialog>
+  );
+}
+
+function Quotas({ find }: { find: string }) {
+  const quotas = useAnswer<OutputOf<typeof listQuotas>>("/quotas");
+  return (
+    <Loaded of={quotas}>
+      {(answer) => (
+        <>
+          <div>
+            <DialogButton label="Set a quota" look="main-action">
+              {(close) => <QuotaDialog onDone={quotas.askAgain} onClose={close} />}
+            </DialogButton>
+          </div>
+          <Listing
+            label="Quotas"
+            rows={answer.quotas.flatMap(({ limits, ...entity }) =>
+              Object.entries(limits).map(([names, limit]) => ({ ...entity, names, limit }))
+            )}
+            find={find}
+            columns={[
+              { head: "User", class: "wrap", cell: ({ user }) => user ?? "" },
+              { head: "Client id", class: "wrap", cell: ({ clientId }) => clientId ?? "" },
+              { head: "Address", cell: ({ ip }) => ip ?? "" },
+              { head: "Quota", cell: ({ names }) => names },
+              { head: "Limit", class: "number", cell: ({ limit }) => limit.toLocaleString("en") },
+              {
+                head: "Actions",
+                isHeadHidden: true,
+                cell: ({ limit: _, ...which }) => (
+                  <ConfirmButton
+                    label="Remove"
+                    name={`Remove ${Object.values(filled(which)).join(" ")}`}
+                    run={() =>
+                      request("DELETE", `/quotas?${new URLSearchParams(filled(which))}`).then(
+                        quotas.askAgain,
+                      )}
+                  >
+                    A default quota applies instead, if there is one.
+                  </ConfirmButton>
+                ),
+              },
+            ]}
+          />
+        </>
+      )}
+    </Loaded>
+  );
+}
+
+function Decisions() {
+  const { query } = route.value;
+  const asked = filled({ user: query.get("user"), resource: query.get("resource") });
+  const [user, resource] = [useSignal(asked["user"] ?? ""), useSignal(asked["resource"] ?? "")];
+  const isAsked = Object.keys(asked).length > 0;
+  const decisions = useAnswer<OutputOf<typeof explainAccess>>(
+    isAsked ? `/acls/decisions?${new URLSearchParams(asked)}` : null,
+  );
+  const submit = (event: Event) => {
+    event.preventDefault();
+    noteInAddress({ user: user.value || null, resource: resource.value || null });
+  };
+  return (
+    <>
+      <form class="row end" role="search" onSubmit={submit}>
+        <TextField label="User" value={user} placeholder="What may alice do?" class="grow" />
+        <TextField label="Resource" value={resource} placeholder="Who may use topic:orders?" class="grow" />
+        <button type="submit" class="button main-action">Check</button>
+      </form>
+      {isAsked && (
+        <Loaded of={decisions}>
+          {(answer) => (
+            <Listing
+              label="Decisions"
+              rows={answer.decisions}
+              columns={[
+                { head: "User", class: "wrap", cell: (one) => one.user },
+                { head: "Operation", cell: (one) => one.operation },
+                { head: "Result", cell: (one) => verdict(one.isAllowed) },
+                { head: "Resource", class: "wrap", cell: (one) => one.resource },
+                { head: "Host", cell: (one) => one.host },
+                { head: "Deciding ACL", class: "wrap mono", cell: (one) => one.rule },
+              ]}
+            />
+          )}
+        </Loaded>
+      )}
+      <p class="quiet">
+        Operations that are not listed are denied. The brokers' <code>super.users</code>{" "}
+        may do everything, and <code>allow.everyone.if.no.acl.found</code> opens resources without any ACL.
+      </p>
+    </>
+  );
+}
+
+const tabs = [["", "Users", Users], ["acls", "ACLs", Acls], ["quotas", "Quotas", Quotas], [
+  "check",
+  "Check",
+  Decisions,
+]] as const;
+
+export function Access({ tab = "" }: { tab?: string | undefined }) {
+  const find = useAddress("find");
+  const [current, , Body] = tabs.find(([id]) => id === tab) ?? tabs[0];
+  return (
+    <>
+      <PageHead title="Access" lead="Users with a password, their permissions and their limits." />
+      <Tabs
+        label="Parts of access"
+        items={tabs.map(([id, label]) => ({ label, href: `#/access/${id}`, on: id === current }))}
+      />
+      <div class="stack">
+        {current !== "check" && (
+          <TextField label="Find" type="search" value={find} placeholder="part of any field" />
+        )}
+        <Body find={find.value} />
+      </div>
+    </>
+  );
+}

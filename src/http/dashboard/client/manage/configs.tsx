@@ -1,0 +1,181 @@
+/** @jsxImportSource preact */
+/** The configs of a topic or a broker, with their sources and documentation; each can be changed. */
+
+import { useSignal } from "@preact/signals";
+import type { ComponentChildren } from "preact";
+import type { describeTopicConfigs } from "../../../../admin/configs.ts";
+import type { OutputOf } from "../../../../admin/operation.ts";
+import { visible } from "../../../../core/visible.ts";
+import { path, request } from "../api.ts";
+import { bytes, duration, UNKNOWN } from "../format.ts";
+import { Chip, Empty, Loaded, Panel } from "../parts/basics.tsx";
+import { DialogButton, FormDialog } from "../parts/dialog.tsx";
+import { Check, TextField } from "../parts/fields.tsx";
+import { type Column, ColumnTable } from "../parts/table.tsx";
+import { useAnswer } from "../state/answer.ts";
+import { layout } from "../state/live.ts";
+import { useAddress } from "../state/route.ts";
+import type { TopicView } from "../state/view.ts";
+
+/** Longer times count as "for ever", in milliseconds: a thousand years. */
+const FOR_EVER_MS = 3.2e13;
+
+type Configs = OutputOf<typeof describeTopicConfigs>;
+type Config = Configs["configs"][number];
+
+/** A readable form of a large number; null when the number is short or no amount. */
+function inWords({ name, value }: Pick<Config, "name" | "value">): string | null {
+  const amount = Number(value ?? NaN);
+  if (!Number.isInteger(amount) || amount < 1_000) return null;
+  if (name.endsWith(".ms")) return amount > FOR_EVER_MS ? "for ever" : duration(amount);
+  return name.endsWith("bytes") ? bytes(amount) : null;
+}
+
+/** A topic, a broker or all brokers. */
+interface Owner {
+  readonly address: string;
+  /** The `source` of the configs that are set for it, and the words for that. */
+  readonly source: string;
+  readonly words: string;
+}
+
+function EditConfig(
+  { owner, config, onDone, onClose }: {
+    owner: Owner;
+    config: Config;
+    onDone: () => void;
+    onClose: () => void;
+  },
+) {
+  const value = useSignal(config.value ?? "");
+  const unset = useSignal(false);
+  const forAll = useSignal(config.source === "cluster");
+  const isOfBroker = owner.source === "broker";
+  const isForAll = isOfBroker && forAll.value;
+  const change = async () => {
+    const configs = { [config.name]: unset.value ? null : value.value };
+    await request("PATCH", isForAll ? "/cluster/configs" : owner.address, { configs });
+    onDone();
+  };
+  return (
+    <FormDialog title={config.name} action="Set" onSubmit={change} onClose={onClose}>
+      <TextField
+        label="Value"
+        type={config.isSensitive ? "password" : "text"}
+        value={value}
+        disabled={unset.value}
+        hint={documentationOf(config)}
+      />
+      {isOfBroker && <Check label="For all brokers" value={forAll} />}
+      {config.source === (isForAll ? "cluster" : owner.source) && (
+        <Check label="Reset to default" value={unset} />
+      )}
+    </FormDialog>
+  );
+}
+
+/** Kafka's documentation contains HTML tags. */
+const documentationOf = ({ documentation }: Config) =>
+  (documentation ?? "").replaceAll(/<\/?[a-z]+\b[^>]*>/g, " ");
+
+function MorePartitions({ topic, onClose }: { topic: TopicView; onClose: () => void }) {
+  const wanted = useSignal(String(topic.partitions.length + 1));
+  const grow = async () => {
+    await request("PATCH", path("topics", topic.name), { partitions: Number(wanted.value) });
+  };
+  return (
+    <FormDialog
+      title="More partitions"
+      action="Add partitions"
+      ready={Number(wanted.value) > topic.partitions.length}
+      onSubmit={grow}
+      onClose={onClose}
+    >
+      <p>
+        Records that have the same key go to another partition from then on, so their order across the change
+        is not kept. Partitions cannot be taken away again.
+      </p>
+      <TextField
+        label="New number of partitions"
+        type="number"
+        min={topic.partitions.length + 1}
+        value={wanted}
+      />
+    </FormDialog>
+  );
+}
+
+/** The configs of an owner, its own first. `children` stand beside the search field. */
+export function ConfigTable({ owner, children }: { owner: Owner; children?: ComponentChildren }) {
+  // A new layout shows that the brokers have learned of a change.
+  const configs = useAnswer<Configs>(`${owner.address}?documentation=true`, { after: layout.value?.version });
+  const filter = useAddress("find");
+  const rank = ({ source }: Config) => source === owner.source ? 0 : source === "default" ? 2 : 1;
+  const columns: Column<Config>[] = [
+    { head: "Config", class: "wrap", cell: ({ name }) => <code>{name}</code> },
+    {
+      head: "Value",
+      class: "wrap",
+      cell: (config) => (
+        <>
+          <code>{config.isSensitive ? "(secret)" : visible(config.value ?? UNKNOWN)}</code>
+          <span class="quiet words">{inWords(config)}</span>
+        </>
+      ),
+    },
+    {
+      head: "From",
+      cell: ({ source }) => source === owner.source ? <Chip tone="accent">{owner.words}</Chip> : source,
+    },
+    {
+      head: "Change",
+      isHeadHidden: true,
+      cell: (config) =>
+        !config.isReadOnly && (
+          <DialogButton label="Change" name={`Change ${config.name}`} look="compact">
+            {(close) => (
+              <EditConfig owner={owner} config={config} onDone={configs.askAgain} onClose={close} />
+            )}
+          </DialogButton>
+        ),
+    },
+    {
+      head: "Documentation",
+      class: "wrap documentation quiet small",
+      cell: (config) => <span>{documentationOf(config)}</span>,
+    },
+  ];
+  return (
+    <div class="stack">
+      <div class="row end">
+        <TextField label="Find" type="search" value={filter} placeholder="part of a name" class="grow" />
+        {children}
+      </div>
+      <Loaded of={configs}>
+        {(answer) => {
+          const rows = answer.configs.filter(({ name }) => name.includes(filter.value.toLowerCase()))
+            .sort((a, b) => rank(a) - rank(b));
+          return (
+            <Panel flush>
+              {rows.length === 0
+                ? <Empty title="No config has this in its name" />
+                : <ColumnTable label="Configs" rows={rows} keyOf={({ name }) => name} columns={columns} />}
+            </Panel>
+          );
+        }}
+      </Loaded>
+    </div>
+  );
+}
+
+export function TopicConfigs({ topic }: { topic: TopicView }) {
+  return (
+    <ConfigTable
+      owner={{ address: path("topics", topic.name, "configs"), source: "topic", words: "this topic" }}
+    >
+      <DialogButton label="More partitions">
+        {(close) => <MorePartitions topic={topic} onClose={close} />}
+      </DialogButton>
+    </ConfigTable>
+  );
+}

@@ -1,0 +1,254 @@
+/** @jsxImportSource preact */
+/** The schema registry: subjects, their versions and differences, compatibility, and new versions. */
+
+import { useSignal } from "@preact/signals";
+import { diffLines } from "diff";
+import { visible, visibleLines } from "../../../../core/visible.ts";
+import { path, request } from "../api.ts";
+import { Empty, Loaded, Note, PageHead, Panel } from "../parts/basics.tsx";
+import { DialogButton, FormDialog } from "../parts/dialog.tsx";
+import { Choice, TextArea, TextField } from "../parts/fields.tsx";
+import { ValueView } from "../parts/json_view.tsx";
+import { ColumnTable } from "../parts/table.tsx";
+import { isJson, prettyJson } from "../records/json_text.ts";
+import { SCHEMA_TYPES } from "../records/record_part.tsx";
+import { useAnswer } from "../state/answer.ts";
+import { goTo, hrefOf, useAddress } from "../state/route.ts";
+
+const MAX_ROWS = 300;
+/** How long a comparison may take, in milliseconds. */
+const DIFF_MS = 2_000;
+const LEVELS = ["BACKWARD", "FORWARD", "FULL"].flatMap((level) => [level, `${level}_TRANSITIVE`]).concat(
+  "NONE",
+);
+
+/** A version in the responses of Confluent's API. */
+interface Version {
+  readonly subject: string;
+  readonly version: number;
+  readonly id: number;
+  /** Missing for Avro. */
+  readonly schemaType?: string;
+  readonly schema: string;
+  readonly references?: readonly {
+    readonly name: string;
+    readonly subject: string;
+    readonly version: number;
+  }[];
+}
+
+const typeOf = ({ schemaType = "AVRO" }: Version) => SCHEMA_TYPES[schemaType] ?? schemaType;
+
+/** Registries store JSON in one line. */
+function linesOf({ schema }: Version): string {
+  return `${(isJson(schema) ? prettyJson(schema).map(({ text }) => text).join("") : schema).trimEnd()}\n`;
+}
+
+/** Registers a schema: under a new subject, or as the version after `latest`, whose references it keeps. */
+function RegisterDialog(
+  { latest, onDone, onClose }: { latest?: Version; onDone: (subject: string) => void; onClose: () => void },
+) {
+  const subject = useSignal(latest?.subject ?? "");
+  const schemaType = useSignal(latest?.schemaType ?? "AVRO");
+  const schema = useSignal(latest === undefined ? "" : linesOf(latest));
+  const verdict = useSignal<{ readonly of: string; readonly isGood: boolean; readonly text: string } | null>(
+    null,
+  );
+  const body = { schema: schema.value, schemaType: schemaType.value, references: latest?.references ?? [] };
+  const check = async () => {
+    const address = `${path("compatibility", "subjects", subject.value, "versions")}?verbose=true`;
+    const { is_compatible: isGood, messages = [] } = await request<
+      { is_compatible: boolean; messages?: string[] }
+    >("POST", address, body)
+      .catch((error: Error) => ({ is_compatible: false, messages: [error.message] }));
+    verdict.value = {
+      of: body.schema,
+      isGood,
+      text: isGood ? "It is compatible." : `It is not compatible: ${messages.join(" ")}`,
+    };
+  };
+  const register = async () => {
+    await request("POST", path("subjects", subject.value, "versions"), body);
+    onDone(subject.value);
+  };
+  return (
+    <FormDialog
+      title="Register a schema"
+      action="Register"
+      wide
+      ready={subject.value !== "" && schema.value !== ""}
+      onSubmit={register}
+      onClose={onClose}
+    >
+      <TextField
+        label="Subject"
+        value={subject}
+        disabled={latest !== undefined}
+        hint="TOPIC-value or TOPIC-key"
+      />
+      <Choice label="Type" value={schemaType} options={Object.entries(SCHEMA_TYPES)} />
+      <TextArea label="Schema" value={schema} placeholder="" class="tall" />
+      {latest !== undefined && (
+        <div>
+          <button type="button" class="button" onClick={() => void check()}>Check compatibility</button>
+        </div>
+      )}
+      {verdict.value?.of === schema.value && (
+        <Note tone={verdict.value.isGood ? "good" : "bad"}>{verdict.value.text}</Note>
+      )}
+    </FormDialog>
+  );
+}
+
+export function Schemas() {
+  const subjects = useAnswer<readonly Version[]>("/schemas?latestOnly=true&subjectPrefix=:*:");
+  const find = useAddress("find");
+  return (
+    <>
+      <PageHead title="Schemas" lead="The subjects of the schema registry, each with its latest version.">
+        <DialogButton label="Register a schema" look="main-action">
+          {(close) => <RegisterDialog onDone={(subject) => goTo(["schemas", subject])} onClose={close} />}
+        </DialogButton>
+      </PageHead>
+      <div class="stack">
+        <TextField label="Find" type="search" value={find} placeholder="part of a subject" />
+        <Loaded of={subjects}>
+          {(all) => {
+            const rows = all.filter(({ subject }) => subject.toLowerCase().includes(find.value.toLowerCase()))
+              .sort((a, b) => a.subject < b.subject ? -1 : 1);
+            return (
+              <Panel flush>
+                {rows.length === 0 ? <Empty title="No subjects" /> : (
+                  <ColumnTable
+                    label="Subjects"
+                    rows={rows.slice(0, MAX_ROWS)}
+                    keyOf={({ subject }) => subject}
+                    columns={[
+                      {
+                        head: "Subject",
+                        class: "wrap",
+                        cell: ({ subject }) => <a href={hrefOf(["schemas", subject])}>{visible(subject)}</a>,
+                      },
+                      { head: "Type", cell: typeOf },
+                      { head: "Version", class: "number", cell: ({ version }) => version },
+                      { head: "Id", class: "number", cell: ({ id }) => id },
+                    ]}
+                  />
+                )}
+                {rows.length > MAX_ROWS && (
+                  <p class="quiet more">The first {MAX_ROWS} of {rows.length} are shown.</p>
+                )}
+              </Panel>
+            );
+          }}
+        </Loaded>
+      </div>
+    </>
+  );
+}
+
+function Difference({ before, after }: { before: Version; after: Version }) {
+  const changes = diffLines(linesOf(before), linesOf(after), { timeout: DIFF_MS });
+  if (changes === undefined) return <Note>The versions are too different to compare.</Note>;
+  return (
+    <pre class="difference">
+      {changes.map(({ added, removed, value }, index) => {
+        const text = visibleLines(value).replaceAll(/^(?=.|\n)/gm, added ? "+ " : removed ? "- " : "  ");
+        return added ? <ins key={index}>{text}</ins> : removed ? <del key={index}>{text}</del> : text;
+      })}
+    </pre>
+  );
+}
+
+function CompatibilityDialog(
+  { subject, level, onDone, onClose }: {
+    subject: string;
+    level: string;
+    onDone: () => void;
+    onClose: () => void;
+  },
+) {
+  const chosen = useSignal(level);
+  const save = () => request("PUT", path("config", subject), { compatibility: chosen.value }).then(onDone);
+  return (
+    <FormDialog title="Compatibility of new versions" action="Set" onSubmit={save} onClose={onClose}>
+      <Choice
+        label="Level"
+        value={chosen}
+        options={LEVELS.map((one) => [one, one])}
+        hint="BACKWARD: the new schema reads old data. FORWARD: the old one reads new data."
+      />
+    </FormDialog>
+  );
+}
+
+export function Subject({ subject }: { subject: string }) {
+  const versions = useAnswer<readonly number[]>(path("subjects", subject, "versions"));
+  const config = useAnswer<{ readonly compatibilityLevel?: string }>(
+    `${path("config", subject)}?defaultToGlobal=true`,
+  );
+  const [chosen, compared] = [useAddress("version"), useAddress("compare")];
+  const numbers = versions.answer?.map(String) ?? [];
+  const useVersion = (version: string | undefined) =>
+    useAnswer<Version>(version ? path("subjects", subject, "versions", version) : null);
+  const { answer: latest } = useVersion(numbers.at(-1));
+  const shown = useVersion(chosen.value || numbers.at(-1));
+  const other = useVersion(compared.value);
+  const level = config.answer?.compatibilityLevel;
+  const options = numbers.toReversed().map((one) => [one, one] as const);
+  return (
+    <>
+      <PageHead
+        title={subject}
+        crumb={{ label: "Schemas", href: "#/schemas" }}
+        lead={level && `Compatibility: ${level}`}
+      >
+        {level && (
+          <DialogButton label="Change compatibility">
+            {(close) => (
+              <CompatibilityDialog subject={subject} level={level} onDone={config.askAgain} onClose={close} />
+            )}
+          </DialogButton>
+        )}
+        {latest && (
+          <DialogButton label="New version" look="main-action">
+            {(close) => <RegisterDialog latest={latest} onDone={versions.askAgain} onClose={close} />}
+          </DialogButton>
+        )}
+      </PageHead>
+      <Loaded of={versions}>
+        {() => (
+          <div class="stack">
+            <div class="row end">
+              <Choice label="Version" value={chosen} options={[["", "latest"], ...options]} class="narrow" />
+              <Choice
+                label="Compare with"
+                value={compared}
+                options={[["", "none"], ...options]}
+                class="narrow"
+              />
+            </div>
+            {other.problem !== null && <Note tone="bad">{other.problem}</Note>}
+            <Loaded of={shown}>
+              {(version) => (
+                <Panel title={`Version ${version.version}`} aside={`${typeOf(version)}, id ${version.id}`}>
+                  {other.answer === null
+                    ? <ValueView text={version.schema} base64={undefined} />
+                    : <Difference before={other.answer} after={version} />}
+                  {version.references?.map((one) => (
+                    <p key={one.name} class="small">
+                      Refers to{" "}
+                      <a href={hrefOf(["schemas", one.subject], { version: String(one.version) })}>
+                        {visible(one.name)}
+                      </a>
+                    </p>
+                  ))}
+                </Panel>
+              )}
+            </Loaded>
+          </div>
+        )}
+      </Loaded>
+    </>
+  );
+}

@@ -1,0 +1,172 @@
+/** @jsxImportSource preact */
+/** The readers and writers of a topic, and the dialogs that trim and clone it. */
+
+import { useSignal } from "@preact/signals";
+import type { OutputOf } from "../../../../admin/operation.ts";
+import type { listProducers } from "../../../../admin/topics/describe.ts";
+import { plainNumber, printExact } from "../../../../core/exact_json.ts";
+import { totalLag } from "../../../../core/lag.ts";
+import { visible } from "../../../../core/visible.ts";
+import { path, request } from "../api.ts";
+import { count, rate, timestamp } from "../format.ts";
+import { Empty, Loaded, Panel } from "../parts/basics.tsx";
+import { FormDialog } from "../parts/dialog.tsx";
+import { Choice, TextField } from "../parts/fields.tsx";
+import { ColumnTable } from "../parts/table.tsx";
+import { GroupState } from "../screens/groups.tsx";
+import { useAnswer } from "../state/answer.ts";
+import { latestRate } from "../state/live.ts";
+import { goTo, hrefOf } from "../state/route.ts";
+import { groupViews } from "../state/view.ts";
+
+const MAX_WRITERS = 200;
+
+function Readers({ topic }: { topic: string }) {
+  const rows = groupViews.value.flatMap(({ groupId, state, members, committed, lags }) => {
+    const own = lags.filter((_, index) => committed[index]!.topic === topic);
+    const reading = members.filter(({ assigned }) => assigned.some((one) => one.topic === topic)).length;
+    return own.length + reading === 0 ? [] : [{ groupId, state, reading, lag: totalLag(own) }];
+  });
+  if (rows.length === 0) return <Empty title="No group reads this topic" />;
+  return (
+    <ColumnTable
+      label="Readers"
+      rows={rows}
+      keyOf={({ groupId }) => groupId}
+      columns={[
+        {
+          head: "Group",
+          cell: ({ groupId }) => <a href={hrefOf(["groups", groupId])}>{visible(groupId)}</a>,
+        },
+        { head: "Lag", class: "number", cell: ({ lag }) => count(lag) },
+        { head: "State", cell: GroupState },
+        { head: "Members", class: "number", cell: ({ reading }) => reading },
+        {
+          head: "Consumes",
+          class: "number",
+          cell: ({ groupId }) => rate(latestRate(`out:${topic}>${groupId}`)),
+        },
+      ]}
+    />
+  );
+}
+
+function Writers({ producers }: OutputOf<typeof listProducers>) {
+  const rows = [...Map.groupBy(producers, ({ producerId }) => printExact(producerId))].map(([id, all]) => ({
+    id,
+    partitions: all.map(({ partition }) => partition).join(", "),
+    lastMs: Math.max(...all.map(({ lastTimestamp }) => Number(plainNumber(lastTimestamp)))),
+    isOpen: all.some(({ transactionStartOffset }) => transactionStartOffset !== null),
+  })).sort((a, b) => b.lastMs - a.lastMs);
+  if (rows.length === 0) return <Empty title="No known producer has written to this topic" />;
+  return (
+    <ColumnTable
+      label="Writers"
+      rows={rows.slice(0, MAX_WRITERS)}
+      keyOf={({ id }) => id}
+      columns={[
+        { head: "Producer id", cell: ({ id }) => id },
+        { head: "Last record", cell: ({ lastMs }) => timestamp(lastMs) },
+        { head: "Partitions", class: "wrap", cell: ({ partitions }) => partitions },
+        { head: "Transaction", cell: ({ isOpen }) => isOpen ? "open" : "" },
+      ]}
+    />
+  );
+}
+
+export function TopicClients({ topic }: { topic: string }) {
+  const producers = useAnswer<OutputOf<typeof listProducers>>(path("topics", topic, "producers"), {
+    everyMs: 5_000,
+  });
+  return (
+    <div class="stack">
+      <Panel
+        title="Readers"
+        flush
+        aside={
+          <a href={hrefOf(["access", "check"], { resource: `topic:${topic}` })}>who may use this topic</a>
+        }
+      >
+        <Readers topic={topic} />
+      </Panel>
+      <Loaded of={producers}>
+        {(answer) => (
+          <Panel
+            title="Writers"
+            flush
+            aside={`the latest ${MAX_WRITERS}; brokers track only idempotent and transactional producers`}
+          >
+            <Writers {...answer} />
+          </Panel>
+        )}
+      </Loaded>
+    </div>
+  );
+}
+
+const limits = [["latest", "all records"], ["time", "records before a time"], [
+  "offset",
+  "records before an offset",
+], ["tail", "all but the last records"]] as const;
+
+export function TrimDialog(
+  { topic, partitions, onClose }: { topic: string; partitions: number; onClose: () => void },
+) {
+  const [kind, limit, partition, typed] = [useSignal("latest"), useSignal(""), useSignal(""), useSignal("")];
+  const positions: Readonly<Record<string, () => string>> = {
+    latest: () => "latest",
+    time: () => `@${new Date(limit.value).getTime()}`,
+    offset: () => limit.value,
+    tail: () => `-${limit.value}`,
+  };
+  const trim = async () => {
+    const only = partition.value === "" ? {} : { partitions: [Number(partition.value)] };
+    await request("POST", path("topics", topic, "trim"), { before: positions[kind.value]!(), ...only });
+  };
+  const numbers = Array.from({ length: partitions }, (_, index) => [String(index), String(index)] as const);
+  return (
+    <FormDialog
+      title="Trim this topic"
+      action="Delete records"
+      danger
+      ready={typed.value === topic && (kind.value === "latest" || limit.value !== "")}
+      onSubmit={trim}
+      onClose={onClose}
+    >
+      <p>The topic and its offsets stay. This cannot be undone.</p>
+      <Choice label="Delete" value={kind} options={limits} />
+      {kind.value === "time" && <TextField label="Time" type="datetime-local" value={limit} />}
+      {(kind.value === "offset" || kind.value === "tail") && (
+        <TextField
+          label={kind.value === "offset" ? "First offset to keep" : "Records to keep in each partition"}
+          type="number"
+          min={0}
+          value={limit}
+        />
+      )}
+      <Choice label="Partition" value={partition} options={[["", "all"], ...numbers]} />
+      <TextField label={`Type ${topic} to confirm`} value={typed} />
+    </FormDialog>
+  );
+}
+
+export function CloneDialog({ topic, onClose }: { topic: string; onClose: () => void }) {
+  const to = useSignal(`${topic}-copy`);
+  const clone = () =>
+    request("POST", path("topics", topic, "clone"), { to: to.value }).then(() => goTo(["topics", to.value]));
+  return (
+    <FormDialog
+      title="Clone this topic"
+      action="Create"
+      ready={to.value !== ""}
+      onSubmit={clone}
+      onClose={onClose}
+    >
+      <p>
+        The new topic gets the same partitions, replicas and configs. To copy records, use "Send all matches
+        again" under Records.
+      </p>
+      <TextField label="Name" value={to} />
+    </FormDialog>
+  );
+}

@@ -1,0 +1,112 @@
+/**
+ * The logins of `sluice dashboard` at one cluster. The cluster checks each password, and each user gets their own
+ * connections, so its ACLs decide about everything.
+ */
+
+import { createHmac } from "node:crypto";
+import { Cluster } from "../../client/cluster.ts";
+import { BrokerError } from "../../client/errors.ts";
+import type { Platform } from "../../platform/platform.ts";
+import { type RemoteAccess, Site, type SiteOptions } from "./site.ts";
+
+/** The most users with open connections; the one who was idle for longest has to log in again. */
+const MAX_USERS = 100;
+/** How long a password counts as valid before the cluster is asked again, in milliseconds. */
+const RECHECK_MS = 60_000;
+
+interface LoggedIn {
+  readonly digest: string;
+  readonly access: RemoteAccess;
+  readonly site: Site;
+  checkedMs: number;
+}
+
+/** Creates the access of a user; it does not connect. */
+export type AccessFor = (name: string, password: string) => Promise<RemoteAccess>;
+
+export class Logins {
+  readonly #accessFor: AccessFor;
+  readonly #siteOptions: SiteOptions;
+  readonly #clock: Platform["clock"];
+  readonly #secret: Uint8Array;
+  /** The least recently used first. */
+  readonly #users = new Map<string, LoggedIn>();
+
+  constructor(
+    accessFor: AccessFor,
+    siteOptions: SiteOptions,
+    { clock, random }: Pick<Platform, "clock" | "random">,
+  ) {
+    this.#accessFor = accessFor;
+    this.#siteOptions = siteOptions;
+    this.#clock = clock;
+    this.#secret = random.bytes(32);
+  }
+
+  /** The digest of a password; without one, that of the user's current login, or null. */
+  digestOf(name: string, password?: string): string | null {
+    if (password === undefined) return this.#users.get(name)?.digest ?? null;
+    return createHmac("sha256", this.#secret).update(JSON.stringify([name, password])).digest("hex");
+  }
+
+  /** Whether the cluster accepts the password. Throws when the cluster is unreachable. */
+  async check(name: string, password: string): Promise<boolean> {
+    // The JAAS line that carries them cannot hold control characters.
+    if (/\p{Cc}/u.test(name + password)) return false;
+    const digest = this.digestOf(name, password)!;
+    if (this.digestOf(name) === digest) return await this.siteOf(name) !== null;
+    const access = await this.#accessFor(name, password);
+    if (!await isAccepted(access)) return false;
+    // A parallel request with the same password may have been faster.
+    if (this.digestOf(name) === digest) return true;
+    this.#drop(
+      this.#users.has(name) || this.#users.size < MAX_USERS ? name : this.#users.keys().next().value!,
+    );
+    this.#users.set(name, {
+      digest,
+      access,
+      site: new Site(access, this.#siteOptions),
+      checkedMs: this.#clock.monotonicMs(),
+    });
+    return true;
+  }
+
+  /** Null when the user is not logged in, or the cluster no longer accepts the password. */
+  async siteOf(name: string): Promise<Site | null> {
+    const user = this.#users.get(name);
+    if (user === undefined) return null;
+    this.#users.delete(name);
+    this.#users.set(name, user);
+    if (this.#clock.monotonicMs() - user.checkedMs < RECHECK_MS) return user.site;
+    if (await isAccepted(user.access)) {
+      user.checkedMs = this.#clock.monotonicMs();
+      return user.site;
+    }
+    if (this.#users.get(name) === user) this.#drop(name);
+    return null;
+  }
+
+  close(): void {
+    for (const name of [...this.#users.keys()]) this.#drop(name);
+  }
+
+  #drop(name: string): void {
+    this.#users.get(name)?.site.close();
+    this.#users.delete(name);
+  }
+}
+
+/** Logs in on a new connection. */
+async function isAccepted({ options }: RemoteAccess): Promise<boolean> {
+  const cluster = new Cluster(options);
+  try {
+    await cluster.refresh([]);
+    return true;
+  } catch (error) {
+    if (!(error instanceof BrokerError)) throw error;
+    options.logger.warn("the cluster refused a login", { reason: error.message });
+    return false;
+  } finally {
+    cluster.close();
+  }
+}

@@ -1,0 +1,128 @@
+/** The HTTP handler of `sluice dashboard`: the first cluster at `/`, and each cluster at `/clusters/NAME/`. */
+
+import { BrokerConfig } from "../../config/broker_config.ts";
+import type { Logger } from "../../core/logger.ts";
+import type { HttpHandler, HttpRequestInfo } from "../../platform/http.ts";
+import type { Platform } from "../../platform/platform.ts";
+import type { App } from "../app.ts";
+import { gateOf, HttpCounters } from "../gate.ts";
+import { jsonAnswer } from "../json.ts";
+import { HttpLoad, limitsOf } from "../load.ts";
+import { Authenticator } from "../login/authenticator.ts";
+import { OriginCheck } from "../origin/origin_check.ts";
+import { pathOf, withUrl } from "../origin/url.ts";
+import { Problem } from "../rest/problem.ts";
+import { matchRoute } from "../rest/routes.ts";
+import { anybody } from "../sender.ts";
+import { type AccessFor, Logins } from "./logins.ts";
+import { type RemoteAccess, Site, type SiteOptions } from "./site.ts";
+
+/** A cluster with one access for all, or with an access for each user who logs in. */
+export interface RemoteCluster {
+  readonly name: string;
+  readonly access: RemoteAccess | AccessFor;
+}
+
+export interface RemoteOptions {
+  readonly platform: Pick<Platform, "clock" | "timers" | "random">;
+  readonly logger: Logger;
+  readonly isReadOnly: boolean;
+  /** The accepted names in a Host header, beside localhost and addresses. */
+  readonly hostNames: readonly string[];
+}
+
+/** Finds the site of a request, or answers the request with a login page or a refusal. */
+interface Entrance {
+  enter(
+    request: Request,
+    info: HttpRequestInfo,
+  ): Promise<Response | { readonly site: Site; readonly user: string | null }>;
+  close(): void;
+}
+
+export class RemoteServer {
+  readonly handler: HttpHandler;
+  readonly #options: RemoteOptions;
+  readonly #entrances: ReadonlyMap<string, Entrance>;
+
+  constructor(clusters: readonly RemoteCluster[], options: RemoteOptions) {
+    const { platform, logger, hostNames } = options;
+    const config = new BrokerConfig(new Map());
+    const limits = limitsOf(config);
+    const load = new HttpLoad(limits, platform.clock);
+    this.#options = options;
+    this.#entrances = new Map(clusters.map(({ name, access }) => [
+      name,
+      typeof access === "function"
+        ? this.#withLogin(name, access, { config, load, keepsHistory: false })
+        : sharedEntrance(access, { config, load, keepsHistory: true }),
+    ]));
+    const app = () =>
+      Promise.resolve({ fetch: (request, info) => this.#answer(request, info as HttpRequestInfo) } as App);
+    const gate = gateOf({ probes: app, all: app }, { limits, logger, load, counters: new HttpCounters() });
+    this.handler = new OriginCheck({ names: () => hostNames, origins: [] }).before(gate);
+  }
+
+  close(): void {
+    for (const entrance of this.#entrances.values()) entrance.close();
+  }
+
+  async #answer(sent: Request, info: HttpRequestInfo): Promise<Response> {
+    const names = [...this.#entrances.keys()];
+    const [prefix = "", name = names[0]!] = /^\/clusters\/([^/]+)/.exec(pathOf(sent.url)) ?? [];
+    const path = pathOf(sent.url).slice(prefix.length);
+    const entrance = this.#entrances.get(name);
+    if (entrance === undefined) throw new Problem(404, `unknown cluster "${name}"`);
+    if (path === "") return new Response(null, { status: 308, headers: { location: `./${name}/` } });
+    if (path === "/health" || path === "/health/live") return jsonAnswer({ status: "up" });
+    const url = new URL(sent.url);
+    const request = prefix === "" ? sent : withUrl(url.origin + path + url.search, sent);
+    const entered = await entrance.enter(request, info);
+    if (entered instanceof Response) return entered;
+    const { isReadOnly } = this.#options;
+    if (isReadOnly && mayChange(request.method, path)) {
+      throw new Problem(403, "this dashboard runs with --read-only");
+    }
+    const clusters = names.map((name) => ({ name, href: `${prefix === "" ? "clusters" : ".."}/${name}/` }));
+    const session = { isReadOnly, cluster: name, clusters, user: entered.user };
+    return await entered.site.answer(request, { remote: info.remote, sender: anybody }, session);
+  }
+
+  #withLogin(name: string, accessFor: AccessFor, siteOptions: SiteOptions): Entrance {
+    const { platform, logger } = this.#options;
+    const logins = new Logins(accessFor, siteOptions, platform);
+    const authenticator = new Authenticator({
+      ...platform,
+      logger,
+      cookieName: `sluice_session_${name.replaceAll(":", "_")}`,
+      refusalDelayMs: () => siteOptions.config.get("connection.failed.authentication.delay.ms"),
+      checkPassword: (user, password) => logins.check(user, password),
+      digestOf: (user, password) => logins.digestOf(user, password),
+      checkToken: null,
+    });
+    return {
+      async enter(request, info) {
+        const principal = await authenticator.identify(request, info);
+        if (principal instanceof Response) return principal;
+        const site = await logins.siteOf(principal.name);
+        if (site === null) throw new Problem(401, "the cluster no longer accepts this login; log in again");
+        return { site, user: principal.name };
+      },
+      close: () => logins.close(),
+    };
+  }
+}
+
+/** The site opens with the first request, so unused clusters cost nothing. */
+function sharedEntrance(access: RemoteAccess, siteOptions: SiteOptions): Entrance {
+  let site: Site | undefined;
+  return {
+    enter: () => Promise.resolve({ site: site ??= new Site(access, siteOptions), user: null }),
+    close: () => site?.close(),
+  };
+}
+
+/** A query of a store is a GET, but writes a record. */
+function mayChange(method: string, path: string): boolean {
+  return method !== "GET" || matchRoute(method, path)?.entry?.operationId === "queryStore";
+}
