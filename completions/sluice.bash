@@ -77,8 +77,8 @@ _sluice() {
     option=$prev=
   fi
   case $last:${typed[1]} in
-    1:*) words="broker controller topic produce consume group schema config user transaction acl quota cluster certificate log stream bench doctor context demo help completions --help --version" ;;
-    2:topic) words="create list describe producers alter delete trim accept-loss --help" ;;
+    1:*) words="broker controller topic produce consume group schema config user transaction acl quota cluster certificate log stream dashboard bench doctor context demo help completions --help --version" ;;
+    2:topic) words="create list describe producers clone alter delete trim accept-loss --help" ;;
     2:group) words="list describe reset delete export import --help" ;;
     2:schema) words="list show register check compatibility mode delete export import --help" ;;
     2:config) words="list get set --help" ;;
@@ -212,6 +212,23 @@ __sluice_words() {
           *) names=$(__sluice_names topic) ;;
         esac ;;
       esac ;;
+    "topic clone")
+      case $prev in
+        --to) : ;;
+        -b | --bootstrap) : ;;
+        --timeout) : ;;
+        --config | --command-config) : ;;
+        --set) : ;;
+        --ca) : ;;
+        --user) : ;;
+        --password-file) : ;;
+        --cert) : ;;
+        -o | --output) words="table json" ;;
+        *) case $cur in
+          -*) words="--to -b --bootstrap --timeout --config --command-config --set --ca --user --password-file --cert -o --output --heads -h --help" ;;
+          *) names=$(__sluice_names topic) ;;
+        esac ;;
+      esac ;;
     "topic alter")
       case $prev in
         -p | --partitions) : ;;
@@ -314,6 +331,7 @@ __sluice_words() {
         --from) : ;;
         --until) : ;;
         -p | --partition) : ;;
+        --filter) : ;;
         -n | --count) : ;;
         --format) : ;;
         -o) : ;;
@@ -333,7 +351,7 @@ __sluice_words() {
         --password-file) : ;;
         --cert) : ;;
         *) case $cur in
-          -*) words="--from --until -p --partition -n --count -e --exit --committed --format -o --null --no-decode --key-as --value-as --registry -g --group --assignor --session-timeout -b --bootstrap --timeout --config --command-config --set --ca --user --password-file --cert -h --help" ;;
+          -*) words="--from --until -p --partition --filter -n --count -e --exit --committed --format -o --null --no-decode --key-as --value-as --registry -g --group --assignor --session-timeout -b --bootstrap --timeout --config --command-config --set --ca --user --password-file --cert -h --help" ;;
           *) names=$(__sluice_names topic) ;;
         esac ;;
       esac ;;
@@ -1297,6 +1315,24 @@ __sluice_words() {
           *) : ;;
         esac ;;
       esac ;;
+    "dashboard "*)
+      case $prev in
+        --http) : ;;
+        --http-tls) : ;;
+        --allow-host) : ;;
+        --registry) : ;;
+        -b | --bootstrap) : ;;
+        --timeout) : ;;
+        --config | --command-config) : ;;
+        --set) : ;;
+        --ca) : ;;
+        --user) : ;;
+        --password-file) : ;;
+        --cert) : ;;
+        *) case $cur in
+          -*) words="--http --http-tls --allow-host --login --no-login --read-only --registry -b --bootstrap --timeout --config --command-config --set --ca --user --password-file --cert -h --help" ;;
+        esac ;;
+      esac ;;
     "bench "*)
       case $prev in
         --rate) : ;;
@@ -1382,7 +1418,7 @@ __sluice_words() {
       case $prev in
         *) case $cur in
           -*) words="-h --help" ;;
-          *) words="broker controller topic produce consume group schema config user transaction acl quota cluster certificate log stream bench doctor context demo help completions clients scripting consumer-groups queues retention testing running clustering sizing remote-storage buckets security monitoring damage backup upgrading troubleshooting migrating exactly-once streams stream-reference rest schema-registry limits configs metrics" ;;
+          *) words="broker controller topic produce consume group schema config user transaction acl quota cluster certificate log stream dashboard bench doctor context demo help completions clients scripting dashboard searching consumer-groups queues retention testing running clustering sizing remote-storage buckets security monitoring damage backup upgrading troubleshooting migrating exactly-once streams stream-reference rest schema-registry limits configs metrics" ;;
         esac ;;
       esac ;;
     "completions "*)

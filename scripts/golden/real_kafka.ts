@@ -42,6 +42,8 @@ export interface RealKafka {
 export interface RealKafkaOptions {
   readonly name: string;
   readonly properties?: Record<string, string>;
+  /** A further listener, such as `SASL_SSL://127.0.0.1:9093`. */
+  readonly listener?: string;
   readonly proxies?: { readonly broker: RecordingProxy; readonly controller: RecordingProxy };
   /** What to give to the formatting tool for a node that is not a quorum of its own. */
   readonly format?: string[];
@@ -73,6 +75,9 @@ export async function startRealKafka(tools: JavaTools, options: RealKafkaOptions
     properties["listeners"] = `PLAINTEXT://127.0.0.1:${port}`;
     properties["advertised.listeners"] = `PLAINTEXT://127.0.0.1:${advertised}`;
   }
+  if (options.listener !== undefined) {
+    for (const name of ["listeners", "advertised.listeners"]) properties[name] += `,${options.listener}`;
+  }
   const file = `${dataDir}.properties`;
   await Deno.writeTextFile(file, Object.entries(properties).map(([k, v]) => `${k}=${v}\n`).join(""));
   const formatted = await Deno.stat(`${dataDir}/meta.properties`).then(() => true, () => false);
@@ -81,7 +86,15 @@ export async function startRealKafka(tools: JavaTools, options: RealKafkaOptions
     await runMain(tools, "kafka.tools.StorageTool", ["format", ...how, "-t", clusterId, "-c", file]);
   }
   const child = new Deno.Command("java", {
-    args: ["-Xmx512m", "-cp", tools.classPath, "kafka.Kafka", file],
+    args: [
+      "-Xmx512m",
+      "-XX:TieredStopAtLevel=1",
+      "-XX:+UseSerialGC",
+      "-cp",
+      tools.classPath,
+      "kafka.Kafka",
+      file,
+    ],
     stdin: "null",
     stdout: "null",
     stderr: "inherit",

@@ -23,6 +23,11 @@ export const manualPages: readonly ManualPage[] = [
     load: () => import("./scripting.md", { with: { type: "text" } }),
   },
   {
+    name: "dashboard",
+    brief: "The pages, and serving them for any Kafka",
+    load: () => import("./dashboard.md", { with: { type: "text" } }),
+  },
+  {
     name: "searching",
     brief: "Filters, export, and sending records again",
     load: () => import("./searching.md", { with: { type: "text" } }),

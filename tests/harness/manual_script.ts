@@ -104,7 +104,7 @@ function lineFor({ text, output }: PageCommand): string {
   if (output !== null) return `shows ${quoted(text)} ${quoted(output)}`;
   // A node that does not join takes the place of those that run.
   if (/^sluice broker\b/.test(text)) return `${text.includes("--join") ? "" : "stop\n"}serve ${quoted(text)}`;
-  if (/^sluice demo\b/.test(text)) return `(nodes=(); serve ${quoted(text)}; stop)`;
+  if (/^sluice (demo|dashboard)\b/.test(text)) return `(nodes=(); serve ${quoted(text)}; stop)`;
   const isEndless = /^sluice (stream run|.* --follow|consume (?!.*--(exit|count|until)))/.test(text);
   return isEndless ? `follow ${quoted(text)}` : text;
 }

@@ -180,7 +180,7 @@ async function transactions(ask: Operator): Promise<void> {
   assert.deepEqual(await ask.done("POST", "/cluster/hanging-transactions/abort", {}), { transactions: [] });
 }
 
-/** Neither cluster runs programs; stream_deploy_test.ts uses these operations on one that does. */
+/** Neither cluster runs programs; dashboard_streams_test.ts uses these operations on one that does. */
 async function programs(ask: Operator): Promise<void> {
   assert.deepEqual(await ask.done("GET", "/programs"), { isEnabled: false, programs: [] });
   await ask.refused(404, "GET", "/programs/none/logs");

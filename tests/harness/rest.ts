@@ -25,9 +25,11 @@ export interface RestRequest {
 /** Asks a REST interface. */
 export class Rest {
   readonly #base: string;
+  readonly #headers: Readonly<Record<string, string>>;
 
-  /** At an address, or at `http://HOST:PORT`. */
-  constructor(at: Address | string) {
+  /** At an address, or at `http://HOST:PORT`. `login` is `NAME:PASSWORD`. */
+  constructor(at: Address | string, login?: string) {
+    this.#headers = login === undefined ? {} : { authorization: `Basic ${btoa(login)}` };
     this.#base = typeof at === "string" ? at : `http://${at.host}:${at.port}`;
   }
 
@@ -38,6 +40,7 @@ export class Rest {
       method,
       headers: {
         ...(content === undefined ? {} : { "content-type": "application/json" }),
+        ...this.#headers,
         ...options.headers,
       },
       ...(content === undefined ? {} : { body: content }),

@@ -20,7 +20,8 @@ interface Found {
 async function search(topic: string, query: Record<string, string>, between?: () => Promise<unknown>) {
   const records: Found[] = [];
   let [scanned, more] = [0, {}];
-  for (let remaining: number | undefined;;) {
+  let remaining: number | undefined;
+  while (true) {
     const step = await rest().done(
       "GET",
       `/topics/${topic}/records?${new URLSearchParams({ ...query, ...more })}`,
@@ -29,7 +30,7 @@ async function search(topic: string, query: Record<string, string>, between?: ()
     else assert.equal(step.total, remaining);
     records.push(...step.records);
     scanned += step.scanned;
-    ({ remaining } = step);
+    remaining = step.remaining;
     if (step.isDone) return { records, scanned, remaining };
     more = { continuation: step.continuation };
   }

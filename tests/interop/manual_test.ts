@@ -46,6 +46,7 @@ const SCENES: Readonly<Record<string, Scene | (() => Promise<Scene>)>> = {
   },
   clients: clientsScene,
   scripting: { setup: BROKER },
+  dashboard: { setup: BROKER },
   searching: { setup: BROKER },
   "consumer-groups": { setup: BROKER, env: ONE_BROKER },
   queues: { setup: `${BROKER}; echo one | sluice produce jobs` },

@@ -18,7 +18,7 @@ import { openRegistry } from "../shared/schemas/registry.ts";
 import { type RegistryClient, RegistryRefusal } from "../shared/schemas/registry_client.ts";
 import type { DashboardOptions } from "./command.ts";
 
-/** The cluster that the command would use anyway, and then the other contexts if that one is a context. */
+/** The cluster that flags or variables name; otherwise all contexts, first the one in use. */
 export async function clustersOf(
   given: DashboardOptions,
   context: CliContext,
@@ -27,14 +27,20 @@ export async function clustersOf(
   const open = (options: DashboardOptions) =>
     hasLogin ? accessForUsers(options, context) : accessOf(options, context);
   const { options, inUse } = await withClientConfig(given, context);
-  const access = await open(options);
-  if (inUse === null) {
+  const isNamed = inUse === null &&
+    Boolean(options.bootstrap ?? options.clientConfig ?? context.process.env("SLUICE_BOOTSTRAP"));
+  const names = isNamed ? [] : contextNames(context).sort();
+  const first = inUse?.name ?? names[0];
+  const access = await open(
+    first === undefined ? options : { ...options, clientConfig: contextFile(first, context) },
+  );
+  if (first === undefined) {
     // Any login gives the addresses.
     const { options: { bootstrap } } = typeof access === "function" ? await access("nobody", "none") : access;
     return [{ name: formatAddress(bootstrap[0]!).replaceAll(/[^\w.:-]/g, ""), access }];
   }
-  const clusters = [{ name: inUse.name, access }];
-  for (const name of contextNames(context).sort().filter((name) => name !== inUse.name)) {
+  const clusters = [{ name: first, access }];
+  for (const name of names.filter((name) => name !== first)) {
     try {
       // The flags for one cluster must not send its password to the others.
       const own = {

@@ -49,7 +49,7 @@ export async function runDashboard(options: DashboardOptions, context: CliContex
     }
     await print(
       context,
-      `dashboard at ${tls === undefined ? "http" : "https"}://${formatAddress(server.address)}/\n`,
+      `the dashboard serves at ${tls === undefined ? "http" : "https"}://${formatAddress(server.address)}/\n`,
     );
     await stopped;
   } finally {

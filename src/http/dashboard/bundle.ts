@@ -6,15 +6,20 @@
  */
 
 export const bundle: Readonly<Record<string, string>> = {
-  "libraries.js": `var le,Jo,Di,Yt,Mi,Hn,Zo,Cn,Qo,Ci,Ai,Xo,cn=Symbol.for("pv"),Fn={},Nn=[],Ef=/^m(i|n|o|s|text|space)$/,On=Array.isArray,Rn=Nn.slice,qt=Object.assign;function ul(e){e&&e.parentNode&&e.remove()}function er(e,t,l){var n,o,s,f={},c=arguments.length;for(s in t)s=="key"?n=t[s]:s=="ref"&&typeof e!="function"?o=t[s]:f[s]=t[s];return c>2&&(f.children=c>3?Rn.call(arguments,2):l),cl(e,f,n,o,null)}function Yc(e,t,l){var n,o,s,f=qt({},e.props),c=arguments.length;for(s in t)s=="key"?n=t[s]:s=="ref"&&typeof e.type!="function"?o=t[s]:f[s]=t[s];return c>2&&(f.children=c>3?Rn.call(arguments,2):l),cl(e.type,f,n!==void 0?n:e.key,o!==void 0?o:e.ref,null)}function cl(e,t,l,n,o){var s={type:e,props:t,key:l,ref:n,__k:null,__:null,__b:0,__e:null,__c:null,constructor:cn,__v:o||++Jo,__i:-1,__u:0};return!o&&le.vnode&&le.vnode(s),s}function qc(){return{current:null}}function Ot(e){return e.children}function zl(e,t){this.props=e,this.context=t,this.__g=0}function Kt(e,t){if(t==null)return e.__&&Kt(e.__,e.__i+1);for(var l;t<e.__k.length;t++)if((l=e.__k[t])&&l.__e)return l.__e;return typeof e.type!="function"||e.props.__P?null:Kt(e)}function Mf(e){var t,l=e.__v,n=l.__e,o=[],s=[],f=e.__P;f&&((t=qt({constructor:cn},l)).__v=l.__v+1,le.vnode&&le.vnode(t),Li(f,t,l,e.__n,f.namespaceURI,32&l.__u?[n]:null,o,n||Kt(l),32&l.__u,s),t.__v=l.__v,t.__.__k[t.__i]=t,rr(o,t,s),l.__=l.__e=null,t.__e!=n&&tr(t))}function tr(e){if((e=e.__)&&e.__c&&!e.props.__P)return e.__e=null,e.__k.some(function(t){return t&&(e.__e=t.__e)}),tr(e)}function Pi(e){(8&e.__g||(e.__g|=8,Yt.push(e),Hn++))&&Mi==le.debounceRendering||((Mi=le.debounceRendering)||queueMicrotask)(lr)}function lr(){try{for(var e,t=1;Yt.length;)Yt.length>t&&Yt.sort(Zo),e=Yt.shift(),t=Yt.length,8&e.__g&&Mf(e)}finally{(Hn=Yt.length)&&(Mi||queueMicrotask)(lr)}}function nr(e,t,l,n,o,s,f,c,_,h,d){var g,y,m,x,A,M,C=n.__k||Nn,w=t.length;for(_=Af(l,t,C,_,w),g=0;g<w;g++)(m=l.__k[g])!=null&&(y=~m.__i&&C[m.__i]||Fn,m.__i=g,M=Li(e,m,y,o,s,f,c,_,h,d),x=m.__e,(y.ref!=m.ref||8&y.__u)&&(y.ref&&Hi(y.ref,null,m,y),m.ref&&d.push(m.ref,m.__c||x,m)),A=A||x,4&m.__u?(_=ir(m,_,e,!y.__v),y.__e&&(y.__e=null)):typeof m.type=="function"&&M!==void 0?_=M:x&&(_=x.nextSibling),m.__u&=-21);return l.__e=A,_}function Af(e,t,l,n,o){var s,f,c,_,h,d,g,y,m,x=l.length,A=x,M=0,C=0,w=e.__k=Array(o);for(s=0;s<o;s++)(f=t[s])!=null&&typeof f!="boolean"&&typeof f!="function"?(typeof f!="object"||f.constructor===String?f=w[s]=cl(null,f):On(f)?f=w[s]=cl(Ot,{children:f}):f.constructor===cn&&f.__b?f=w[s]=cl(f.type,f.props,f.key,f.ref,f.__v):w[s]=f,_=s+M,f.__=e,f.__b=e.__b+1,c=null,~(h=f.__i=Df(f,l,_,A))&&(A--,(c=l[h])&&(c.__u|=2)),c&&c.__v?(f.__u|=16,h==_-1?M--:h==_+1?M++:h!=_&&(h>_?M--:M++,C=1)):(~h||(o>x?M--:o<x&&M++),typeof f.type!="function"&&(f.__u|=4))):w[s]=null;if(C){for(d=[],g=[],s=0;s<o;s++)if((f=w[s])&&16&f.__u){for(M=0,y=d.length;M<y;)d[m=M+y>>1]<f.__i?M=m+1:y=m;d[M]=f.__i,g[s]=M+1}for(M=d.length;s--;)g[s]&&(g[s]==M?M--:w[s].__u|=4)}if(A)for(s=0;s<x;s++)!(c=l[s])||2&c.__u||(c.__e==n&&(n=Kt(c)),Fi(c,c));return n}function ir(e,t,l,n){var o,s,f,c;if(typeof e.type=="function"){if(e.props.__P)return t;if(o=e.__k)for(s=0;s<o.length;s++)o[s]&&(o[s].__=e,t=ir(o[s],t,l,!1));return t}for(t&&!t.parentNode&&(t=Kt(e))&&!t.parentNode&&(t=null),f=e.__e,c=t;c&&c.nodeType==8;)c=c.nextSibling;for(f!=c&&(!n&&l.moveBefore&&f.parentNode?l.moveBefore(f,t):l.insertBefore(f,t||null)),t=f;(t=t&&t.nextSibling)&&t.nodeType==8&&!t.data.startsWith("$s"););return t}function Pf(e,t){return t=t||[],e!=null&&typeof e!="boolean"&&(On(e)?e.some(function(l){Pf(l,t)}):t.push(e)),t}function Df(e,t,l,n){var o,{key:s,type:f}=e,c=t[l],_=c&&!(2&c.__u);if(c===null&&s==null||_&&s==c.key&&f==c.type)return l;if(n>(_?1:0)){for(o=l-1;o>=0;o--)if((c=t[o])&&!(2&c.__u)&&s==c.key&&f==c.type)return o;for(o=l+1;o<t.length;o++)if((c=t[o])&&!(2&c.__u)&&s==c.key&&f==c.type)return o}return-1}function Ko(e,t,l){l==null&&(l=""),t[0]=="-"?e.setProperty(t,l):e[t]=l}function Dn(e,t,l,n,o){var s,f;if(t=="style")if(typeof l=="string")e.style.cssText=l;else{if(typeof n=="string"&&(e.style.cssText=n=""),n)for(t in n)l&&t in l||Ko(e.style,t);if(l)for(t in l)n&&l[t]==n[t]||Ko(e.style,t,l[t])}else if(t[0]=="o"&&t[1]=="n")typeof l!="function"&&(l=null),typeof n!="function"&&(n=null),(e.__e||(e.__e={}))[t]=l,l&&n||(f=Ai[t]||(Ai[t]=Cf(t)),(e.__a||(e.__a={}))[t]=Ci,s=t!=(t=t.replace(Qo,"$1")),(t=t.slice(2))[0]<"a"&&(t=t.toLowerCase()),l?e.addEventListener(t,f,s):e.removeEventListener(t,f,s));else{if(o=="http://www.w3.org/2000/svg")t=t.replace(/xlink(H|:h)/,"h").replace(/sName$/,"s");else if(t!="width"&&t!="height"&&t!="href"&&t!="list"&&t!="form"&&t!="tabIndex"&&t!="download"&&t!="rowSpan"&&t!="colSpan"&&t!="role"&&t!="popover"&&t in e)try{return void(e[t]=l==null?"":l)}catch(c){}if(typeof l=="function")return;l==null||l===!1&&t[4]!="-"?e.removeAttribute(t):e.setAttribute(t,t=="popover"&&l==1?"":l)}}function Cf(e){return function(t){var l=this.__e;if(l){if(l=l[e],t[Cn]==null)t[Cn]=Ci++;else if(t[Cn]<this.__a[e])return;return l(le.event?le.event(t):t)}}}function Li(e,t,l,n,o,s,f,c,_,h){var d,g,y,m,x,A,M,C,w,P,k,q,N,K,U,Z,I,E,G=t.type;if(t.constructor!==cn)return null;128&l.__u&&(_=32&l.__u,d=l.__c.__z)&&(t.__u|=_,g=s=[],d.nodeType==8?c=Ln(d,s):s.push(d),c=s[0]||c),(d=le.__b)&&d(t);e:if(typeof G=="function"){y=f.length;try{if(C=t.props,w=(d=G.prototype)&&d.render,P=(d=G.contextType)&&n[d.__c],k=d?P?P.props.value:d.__:n,(m=l.__c)?(t.__c=m,2&m.__g&&(m.__g|=1)):(w?t.__c=m=new G(C,k):(t.__c=m=new zl(C,k),m.constructor=G,m.render=Hf),P&&P.sub(m),m.state||(m.state={}),m.__n=n,m.__g|=8,m.__h=[],m.__k=[]),w&&(m.__s||(m.__s=m.state),G.getDerivedStateFromProps&&(m.__s==m.state&&(m.__s=qt({},m.__s)),qt(m.__s,G.getDerivedStateFromProps(C,m.__s)))),x=m.props,A=m.state,m.__v=t,l.__c){if(C!==x&&w&&!G.getDerivedStateFromProps&&m.componentWillReceiveProps&&m.componentWillReceiveProps(C,k),t.__v==l.__v&&!(8&m.__g)||!(4&m.__g)&&m.shouldComponentUpdate&&m.shouldComponentUpdate(C,m.__s,k)===!1){t.__v!=l.__v&&(m.props=C,m.state=m.__s,m.__g&=-9),t.__e=l.__e,t.__k=l.__k,t.__k.some(function(L){L&&(L.__=t)}),Nn.push.apply(m.__h,m.__k),m.__k=[],m.__h.length&&f.push(m),c=Kt(l);break e}m.componentWillUpdate&&m.componentWillUpdate(C,m.__s,k),w&&m.componentDidUpdate&&m.__h.push(function(){m.componentDidUpdate(x,A,M)})}else w&&!G.getDerivedStateFromProps&&m.componentWillMount&&m.componentWillMount(),w&&m.componentDidMount&&m.__h.push(m.componentDidMount);m.context=k,m.props=C,m.__P=e,m.__g&=-5,q=le.__r,N=w?25:0;do m.__g&=-9,q&&q(t),d=m.render(m.props,m.state=m.__s,m.context);while(8&m.__g&&++N<25);w&&(Nn.push.apply(m.__h,m.__k),m.__k=[]),m.state=m.__s,m.getChildContext&&(n=qt({},n,m.getChildContext())),w&&l.__c&&m.getSnapshotBeforeUpdate&&(M=m.getSnapshotBeforeUpdate(x,A)),K=d&&d.type===Ot&&d.key==null?d.props.children:d,C.__P&&(d=c,o=(e=C.__P).namespaceURI,_=s=null,l.props&&l.props.__P!=e&&(l.__k.some(function(L){L&&Fi(L,L)}),l.__k=null),c=l.__k?Kt(l,0):null),c=nr(e,On(K)?K:[K],t,l,n,o,s,f,c,_,h),C.__P&&(t.__e=null,c=d),t.__u&=-161,g&&g.some(ul),m.__h.length&&f.push(m),1&m.__g&&(m.__g&=-4)}catch(L){if(f.length=y,t.__v=null,_||s)if(L&&L.then){if(t.__u|=128|_,s){for(~(I=s.indexOf(c||void 0))||(I=s.length);(E=s[I-1])&&E.nodeType==8;)I--;for(;I<s.length;I++)if(E=s[I])if(s[I]=null,U){if(E==Z)break}else{if(E.nodeType!=8)break;E.data.startsWith("$s")&&(Z=Ln(U=E))}}if(!U){for(;c&&c.nodeType==8&&c.nextSibling;)c=c.nextSibling;U=c}(d=Ln(U=t.__c.__z||(t.__c.__z=U)))?(t.__e=U,c=d):t.__e=c,c=c&&c.nextSibling}else s&&s.some(ul);else t.__e=l.__e;t.__k||(t.__k=l.__k||[]),L&&L.then||or(t),le.__e(L,t,l)}}else c=t.__e=Lf(l.__e,t,l,n,o,s,f,_,h,e);return(d=le.diffed)&&d(t),c}function Ln(e,t){if(e&&e.nodeType==8&&e.data.startsWith("$s"))for(var l=1;e=e.nextSibling;){if(e.nodeType==8){if(e.data.startsWith("$s"))l++;else if(e.data.startsWith("/$s")&&!--l)return e}t&&t.push(e)}}function or(e){e&&(e.__c&&(e.__c.__g|=4),e.__k&&e.__k.some(or))}function rr(e,t,l){for(var n=0;n<l.length;)Hi(l[n++],l[n++],l[n++]);le.__c&&le.__c(t,e),e.some(function(o){try{e=o.__h,o.__h=[],e.some(function(s){s.call(o)})}catch(s){le.__e(s,o.__v)}})}function Lf(e,t,l,n,o,s,f,c,_,h){var d,g,y,m,x,A,M,C,w=l.props||Fn,{props:P,type:k}=t;if(k=="svg"?o="http://www.w3.org/2000/svg":k=="math"?o="http://www.w3.org/1998/Math/MathML":o||(o="http://www.w3.org/1999/xhtml"),s){for(d=0;d<s.length;d++)if((x=s[d])&&(k?x.localName==k:x.nodeType==3)){e=x,s[d]=null;break}}if(!e){if(C=h.ownerDocument||document,!k)return C.createTextNode(P);e=C.createElementNS(o,k,P.is?P:h),c&&(le.__m&&le.__m(t,s),c=!1),s=null}if(k){if(h=k=="template"&&e.content||e,s=k=="textarea"&&P.defaultValue!=null?null:s&&Rn.call(h.childNodes),!c&&s)for(w={},d=0;d<e.attributes.length;d++)w[(x=e.attributes[d]).name]=x.value;for(d in w)x=w[d],d=="dangerouslySetInnerHTML"?y=x:d=="children"||(d in P)||d=="value"&&("defaultValue"in P)||d=="checked"&&("defaultChecked"in P)||Dn(e,d,null,x,o);for(d in P)x=P[d],d=="children"?m=x:d=="dangerouslySetInnerHTML"?g=x:d=="value"?A=x:d=="checked"?M=x:c&&typeof x!="function"||w[d]===x||Dn(e,d,x,w[d],o);g?(c||y&&(g.__html==y.__html||g.__html==e.innerHTML)||(e.innerHTML=g.__html),t.__k=[]):(y&&(e.textContent=""),(k=="foreignObject"||o=="http://www.w3.org/1998/Math/MathML"&&Ef.test(k))&&(o="http://www.w3.org/1999/xhtml"),nr(h,On(m)?m:[m],t,l,n,o,s,f,s?s[0]:l.__k&&Kt(l,0),c,_),s&&s.some(ul)),c&&k!="textarea"||(d="value",k=="progress"&&A==null?e.removeAttribute(d):A==null||A===e[d]&&(k!="progress"||A)||Dn(e,d,A,w[d],o),d="checked",M!=null&&M!=e[d]&&Dn(e,d,M,w[d],o))}else w===P||c&&e.data==P||(e.data=P);return e}function Hi(e,t,l,n){try{typeof e=="function"?t?t.__x=e(t)||1:n&&(n=n.__c||n.__e)&&(t=n.__x)&&(n.__x=null,typeof t=="function"?t():e(null)):e.current=t}catch(o){le.__e(o,l)}}function Fi(e,t,l){var n,o,s,f;if(le.unmount&&le.unmount(e),!(n=e.ref)||n.current&&n.current!=e.__e||Hi(n,null,t,e),n=e.__c){if(n.componentWillUnmount)try{n.componentWillUnmount()}catch(c){le.__e(c,t)}n.__P=n.__n=null}if(n=e.__k)for(f=0;f<n.length;f++)n[f]&&Fi(n[f],t,typeof e.type!="function"||l&&!e.props.__P);!l&&(n=e.__c)&&(n=n.__z)&&(o=Ln(n,s=[]))&&(n==e.__e&&s.some(ul),ul(o),ul(n)),l||ul(e.__e),e.__e=e.__c=e.__=null}function Hf(e,t,l){return this.constructor(e,l)}function Ff(e,t){var l,n,o,s;le.__&&le.__(e,t),t.nodeType==9&&(t=t.documentElement),n=(l=e&&32&e.__u)?null:t.__k,t.__k=cl(Ot,{children:[e]}),o=[],s=[],Li(t,t.__k,n||Fn,Fn,t.namespaceURI,n?null:t.firstChild?Rn.call(t.childNodes):null,o,n?n.__e:t.firstChild,l,s),rr(o,t.__k,s),t.__k.props.children=null}function Kc(e,t){e&&typeof e=="object"&&(e.__u|=32),Ff(e,t)}function Jc(e){function t(l){var n,o;return this.getChildContext||(n=new Set,(o={})[t.__c]=this,this.getChildContext=function(){return o},this.shouldComponentUpdate=function(s){this.props.value!=s.value&&n.forEach(function(f){f.__g|=4,Pi(f)})},this.sub=function(s){n.add(s);var f=s.componentWillUnmount;s.componentWillUnmount=function(){n.delete(s),f&&f.call(s)}}),l.children}return t.__c="__cC"+Xo++,t.__=e,t.Provider=(t.Consumer=function(l,n){return l.children(n)}).contextType=t,t}function Nf(e){return e.children}function Zc(e,t){return cl(Nf,{__P:t,children:e})}le={__e:function(e,t,l,n){for(var o,s,f;t=t.__;)if((o=t.__c)&&!(1&o.__g)){o.__g|=4;try{if((f=(s=o.constructor)&&s.getDerivedStateFromError)&&o.setState(s.getDerivedStateFromError(e)),o.componentDidCatch&&(o.componentDidCatch(e,n||{}),f=1),f&&8&o.__g)return void(o.__g|=2)}catch(c){e=c}}throw Hn=0,e}},Jo=0,Di=function(e){return e!=null&&e.constructor===cn},zl.prototype.setState=function(e,t){var l=this.__s;l&&l!=this.state||(l=this.__s=qt({},this.state)),typeof e=="function"&&(e=e(qt({},l),this.props)),e&&(qt(l,e),this.__v&&(t&&this.__k.push(t),Pi(this)))},zl.prototype.forceUpdate=function(e){this.__v&&(this.__g|=4,e&&this.__h.push(e),Pi(this))},zl.prototype.render=Ot,Yt=[],Hn=0,Zo=function(e,t){return e.__v.__b-t.__v.__b},Cn=Symbol(),Qo=/(PointerCapture)$|Capture$/i,Ci=0,Ai={},Xo=0;var Rt,ve,Ni,sr,Oi=Object.is,Wl=0,mr=[],Ri=[],Te=le,{__b:fr,__r:ur,diffed:cr,__c:ar,unmount:_r,__:pr}=Te;function al(e,t){Te.__h&&Te.__h(ve,e,Wl||t),Wl=0;var l=ve.__H||(ve.__H={__:[],__h:[]});return e>=l.__.length&&l.__.push({}),l.__[e]}function Of(e){return Wl=1,Rf(gr,e)}function Rf(e,t,l){var n=al(Rt++,2);if(n.t=e,!n.__c&&(n.__=[l?l(t):gr(void 0,t),function(s){var f=(n.__N||n.__)[0],c=n.t(f,s);Oi(f,c)||(n.__N=[c,n.__[1]],n.__c.setState({}))}],n.__c=ve,!ve.__f)){ve.__f=!0;var o=ve.shouldComponentUpdate;ve.shouldComponentUpdate=function(s,f,c){var _=this.__H;if(!_)return!0;var h=!1,d=this.props!=s;if(_.__.some(function(y){y.__N&&(h=!0,Oi(y.__[0],y.__N[0])||(d=!0))}),o){var g=o.call(this,s,f,c);return h?g||d:g}return!h||d}}return n.__}function zi(e,t){var l=al(Rt++,3);!Te.__s&&Ii(l.__H,t)&&(l.__P=!0,l.__=e,l.u=t,ve.__H.__h.push(l))}function Vf(e,t){var l=al(Rt++,4);!Te.__s&&Ii(l.__H,t)&&(l.__P=!1,l.__=e,l.u=t,ve.__h.push(l))}function Wi(e){return Wl=5,_l(function(){return{current:e}},[])}function ea(e,t,l){Wl=6,Vf(function(){if(typeof e=="function"){var n=e(t());return function(){e(null),typeof n=="function"&&n()}}if(e)return e.current=t(),function(){return e.current=null}},l==null?l:l.concat(e))}function _l(e,t){var l=al(Rt++,7);return Ii(l.__H,t)&&(l.__=e(),l.__H=t),l.__}function ta(e,t){return Wl=8,_l(function(){return e},t)}function la(e){var t=ve.context[e.__c],l=al(Rt++,9);return l.c=e,t?(l.__==null&&(l.__=!0,t.sub(ve)),t.props.value):e.__}function na(e,t){Te.useDebugValue&&Te.useDebugValue(t?t(e):e)}function ia(e){var t=al(Rt++,10),l=Of();return t.__=e,ve.componentDidCatch||(ve.componentDidCatch=function(n,o){t.__&&t.__(n,o),l[1](n)}),[l[0],function(){return l[1]()}]}function oa(){var e=al(Rt++,11);if(!e.__){for(var t=ve.__v;!t.__m&&t.__;)t=t.__;var l=t.__m||(t.__m=[0,0]);e.__="P"+l[0]+"-"+l[1]++}return e.__}function zf(){var e;do{for(;e=Ri.shift();)try{an(e)}catch(l){Te.__e(l,{__:(e=e.__P)&&e.__v})}for(;e=mr.shift();){var t=e.__H;if(e.__P&&t)try{t.__h.some(an),t.__h.some(Vi),t.__h=[]}catch(l){t.__h=[],Te.__e(l,e.__v)}}}while(Ri.length)}Te.__b=function(e){ve=null,fr&&fr(e)},Te.__=function(e,t){e&&t.__k&&t.__k.__m&&(e.__m=t.__k.__m),pr&&pr(e,t)},Te.__r=function(e){ur&&ur(e),Rt=0;var t=(ve=e.__c).__H;t&&(Ni==ve?ve.__h=[]:(t.__h.some(an),t.__h.some(Vi),Rt=0),t.__h=[],t.__.some(function(l){l.__N&&(l.__=l.__N),l.u=l.__N=void 0})),Ni=ve},Te.diffed=function(e){cr&&cr(e);var t=e.__c;t&&t.__H&&(t.__H.__h.length&&dr(mr.push(t)),t.__H.__.some(function(l){l.u&&(l.__H=l.u)})),Ni=ve=null},Te.__c=function(e,t){t.some(function(l){try{l.__h.some(an),l.__h=l.__h.filter(function(n){return!n.__||Vi(n)})}catch(n){l.__h=[function(){throw n}]}}),ar&&ar(e,t)},Te.unmount=function(e){_r&&_r(e);var t,l,n=e.__c;n&&n.__H&&(n.__H.__.some(function(o){try{if(o.__P&&o.__c){if(l===void 0){for(l=e.__;l&&(!l.__c||!l.__c.__P);)l=l.__;l=l&&l.__c}o.__P=l,dr(Ri.push(o))}else an(o)}catch(s){t=s}}),n.__H=void 0,t&&Te.__e(t,n.__v))};var hr=typeof requestAnimationFrame=="function";function Wf(e){var t,l=function(){clearTimeout(n),hr&&cancelAnimationFrame(t),setTimeout(e)},n=setTimeout(l,35);hr&&(t=requestAnimationFrame(l))}function dr(e){e!=1&&sr==Te.requestAnimationFrame||((sr=Te.requestAnimationFrame)||Wf)(zf)}function an(e){var t=ve,l=e.__c;typeof l=="function"&&(e.__c=void 0,l()),ve=t}function Vi(e){var t=ve;e.__c=e.__(),ve=t}function Ii(e,t){return!e||e.length!=t.length||t.some(function(l,n){return!Oi(l,e[n])})}function gr(e,t){return typeof t=="function"?t(e):t}var If=Symbol.for("preact-signals");function In(){if(!(Vt>1)){var e,t=!1;(function(){var o=zn;zn=void 0;while(o!==void 0){var s=o.S;if(s.v===o.v){for(var f=s.t;f!==void 0;f=f.x)if(f.i===o.i)f.i=s.i}o=o.o}})();while(_n!==void 0){var l=_n;_n=void 0,Vn++;while(l!==void 0){var n=l.u;if(l.u=void 0,l.f&=-3,!(8&l.f)&&yr(l))try{l.c()}catch(o){if(!t)e=o,t=!0}l=n}}if(Vn=0,Vt--,t)throw e}else Vt--}function Il(e){if(Vt>0)return e();Ui=++Uf,Vt++;try{return e()}finally{In()}}var ot,be=void 0;function Ul(e){var t=be,l=ot;be=void 0,ot=void 0;try{return e()}finally{be=t,ot=l}}var _n=void 0,Vt=0,Vn=0,Uf=0,Ui=0,zn=void 0,Wn=0;function vr(e){if(be!==void 0){var t=e.n;if(t===void 0||t.t!==be){if(t={i:0,S:e,p:be.s,n:void 0,t:be,e:void 0,x:void 0,r:t},be.s!==void 0)be.s.n=t;if(be.s=t,e.n=t,32&be.f)e.S(t);return t}else if(t.i===-1){if(t.i=0,t.n!==void 0){if(t.n.p=t.p,t.p!==void 0)t.p.n=t.n;t.p=be.s,t.n=void 0,be.s.n=t,be.s=t}return t}}}function Le(e,t){this.v=e,this.i=0,this.n=void 0,this.t=void 0,this.l=0,this.W=t==null?void 0:t.watched,this.Z=t==null?void 0:t.unwatched,this.name=t==null?void 0:t.name}Le.prototype.brand=If;Le.prototype.h=function(){return!0};Le.prototype.S=function(e){var t=this,l=this.t;if(l!==e&&e.e===void 0)if(e.x=l,this.t=e,l!==void 0)l.e=e;else Ul(function(){var n;(n=t.W)==null||n.call(t)})};Le.prototype.U=function(e){var t=this;if(this.t!==void 0){var{e:l,x:n}=e;if(l!==void 0)l.x=n,e.e=void 0;if(n!==void 0)n.e=l,e.x=void 0;if(e===this.t){if(this.t=n,n===void 0)Ul(function(){var o;(o=t.Z)==null||o.call(t)})}}};Le.prototype.subscribe=function(e){var t=this;return Jt(function(){var l=t.value;Ul(function(){return e(l)})},{name:"sub"})};Le.prototype.valueOf=function(){return this.value};Le.prototype.toString=function(){return this.value+""};Le.prototype.toJSON=function(){return this.value};Le.prototype.peek=function(){var e=this;return Ul(function(){return e.value})};Object.defineProperty(Le.prototype,"value",{get:function(){var e=vr(this);if(e!==void 0)e.i=this.i;return this.v},set:function(e){if(e!==this.v){if(Vn>100)throw Error("Cycle detected");(function(l){if(Vt!==0&&Vn===0){if(l.l!==Ui)l.l=Ui,zn={S:l,v:l.v,i:l.i,o:zn}}})(this),this.v=e,this.i++,Wn++,Vt++;try{for(var t=this.t;t!==void 0;t=t.x)t.t.N()}finally{In()}}}});function Un(e,t){return new Le(e,t)}function yr(e){for(var t=e.s;t!==void 0;t=t.n)if(t.S.i!==t.i||!t.S.h()||t.S.i!==t.i)return!0;return!1}function wr(e){for(var t=e.s;t!==void 0;t=t.n){var l=t.S.n;if(l!==void 0)t.r=l;if(t.S.n=t,t.i=-1,t.n===void 0){e.s=t;break}}}function Sr(e){var t=e.s,l=void 0;while(t!==void 0){var n=t.p;if(t.i===-1){if(t.S.U(t),n!==void 0)n.n=t.n;if(t.n!==void 0)t.n.p=n}else l=t;if(t.S.n=t.r,t.r!==void 0)t.r=void 0;t=n}e.s=l}function pl(e,t){Le.call(this,void 0,t),this.x=e,this.s=void 0,this.g=Wn-1,this.f=4}pl.prototype=new Le;pl.prototype.h=function(){if(this.f&=-3,1&this.f)return!1;if((36&this.f)==32)return!0;if(this.f&=-5,this.g===Wn)return!0;if(this.g=Wn,this.f|=1,this.i>0&&!yr(this))return this.f&=-2,!0;var e=be;try{wr(this),be=this;var t=this.x();if(16&this.f||this.v!==t||this.i===0)this.v=t,this.f&=-17,this.i++}catch(l){this.v=l,this.f|=16,this.i++}return be=e,Sr(this),this.f&=-2,!0};pl.prototype.S=function(e){if(this.t===void 0){this.f|=36;for(var t=this.s;t!==void 0;t=t.n)t.S.S(t)}Le.prototype.S.call(this,e)};pl.prototype.U=function(e){if(this.t!==void 0){if(Le.prototype.U.call(this,e),this.t===void 0){this.f&=-33;for(var t=this.s;t!==void 0;t=t.n)t.S.U(t)}}};pl.prototype.N=function(){if(!(2&this.f)){this.f|=6;for(var e=this.t;e!==void 0;e=e.x)e.t.N()}};Object.defineProperty(pl.prototype,"value",{get:function(){if(1&this.f)throw Error("Cycle detected");var e=vr(this);if(this.h(),e!==void 0)e.i=this.i;if(16&this.f)throw this.v;return this.v}});function pn(e,t){return new pl(e,t)}function kr(e){var t=e.j;if(e.j=void 0,typeof t=="function"){Vt++;var l=be;be=void 0;try{t()}catch(n){throw e.f&=-2,e.f|=8,Gi(e),n}finally{be=l,In()}}}function Gi(e){for(var t=e.s;t!==void 0;t=t.n)t.S.U(t);e.x=void 0,e.s=void 0,kr(e)}function Gf(e){if(be!==this)throw Error("Out-of-order effect");Sr(this),be=e,this.f&=-2;try{if(8&this.f)Gi(this)}finally{In()}}function Gl(e,t){if(this.x=e,this.j=void 0,this.s=void 0,this.u=void 0,this.f=32,this.name=t==null?void 0:t.name,ot)ot.push(this)}Gl.prototype.c=function(){var e=this.S();try{if(8&this.f)return;if(this.x===void 0)return;var t=this.x();if(typeof t=="function")this.j=t}finally{e()}};Gl.prototype.S=function(){if(1&this.f)throw Error("Cycle detected");this.f|=1,this.f&=-9,kr(this),wr(this),Vt++;var e=be;return be=this,Gf.bind(this,e)};Gl.prototype.N=function(){if(!(2&this.f))this.f|=2,this.u=_n,_n=this};Gl.prototype.d=function(){if(this.f|=8,!(1&this.f))Gi(this)};Gl.prototype.dispose=function(){this.d()};function Jt(e,t){var l=new Gl(e,t);try{l.c()}catch(o){throw l.d(),o}var n=l.d.bind(l);return n[Symbol.dispose]=n,n}function ji(e){return function(){var t=arguments,l=this;return Il(function(){return Ul(function(){return e.apply(l,[].slice.call(t))})})}}function jf(){var e=ot;return ot=[],function(){var t=ot;if(ot&&e)e=e.concat(ot);return ot=e,t}}var br=function(e,t){t.push(e);for(var l=Object.prototype.toString.call(e)==="[object Object]",n=Object.create(null),o=e;o&&o!==Object.prototype;o=l&&Object.getPrototypeOf(o)){var s=Object.getOwnPropertyDescriptors(o);for(var f in s)if(!n[f]){n[f]=!0;var c=s[f].value;if(typeof c=="function"){if(f!=="constructor")e[f]=ji(c)}else if(o===e&&typeof c=="object"&&c!==null&&!("brand"in c)&&t.indexOf(c)<0)br(c,t)}}};function Bf(e){return function(){var t,l,n=jf();try{l=e.apply(void 0,[].slice.call(arguments))}catch(s){var o=ot;if(ot=void 0,o)try{Il(function(){for(var f=0;f<o.length;f++)try{o[f].dispose()}catch(c){}})}catch(f){}throw s}finally{t=n()}return br(l,[]),l[Symbol.dispose]=ji(function(){if(t)for(var s=0;s<t.length;s++)t[s].dispose();t=void 0}),l}}var Bi,jl,Gn,$f=typeof window<"u"&&!!window.__PREACT_SIGNALS_DEVTOOLS__,xr=[],Tr=[];Jt(function(){Bi=this.N})();function Bl(e,t){le[e]=t.bind(null,le[e]||function(){})}function hn(e){if(Gn){var t=Gn;Gn=void 0,t()}Gn=e&&e.S()}function Er(e){var t=this,l=e.data,n=qf(l);n.name="ReactiveDom",n.value=l;var o=_l(function(){var c=t,_=t.__v;while(_=_.__)if(_.__c){_.__c.__$f|=4;break}var h=pn(function(){var m=n.value.value;return m===0?0:m===!0?"":m||""}),d=pn(function(){return!Array.isArray(h.value)&&!Di(h.value)}),g=Jt(function(){if(this.N=Mr,d.value){var m=h.value;if(c.__v&&c.__v.__e&&c.__v.__e.nodeType===3)c.__v.__e.data=m}}),y=t.__$u.d;return t.__$u.d=function(){g(),y.call(this)},[d,h]},[]),s=o[0],f=o[1];return s.value?f.peek():f.value}Er.displayName="ReactiveTextNode";Object.defineProperties(Le.prototype,{constructor:{configurable:!0,value:er(Ot,null).constructor},type:{configurable:!0,value:Er},props:{configurable:!0,get:function(){var e=this;return{data:{get value(){return e.value}}}}},__b:{configurable:!0,value:1}});Bl("__b",function(e,t){if(hn(),jl=void 0,typeof t.type=="string"){var l,n=t.props;for(var o in n)if(o!=="children"){var s=n[o];if(s instanceof Le){if(!l)t.__np=l={};l[o]=s,n[o]=s.peek()}}}e(t)});Bl("__r",function(e,t){if(e(t),t.type!==Ot){hn();var l,n=t.__c;if(n){if(n.__$f&=-2,(l=n.__$u)===void 0)n.__$u=l=function(o,s){var f;return Jt(function(){f=this},{name:s}),f.c=o,f}(function(o){return function(){var s;if($f)(s=this.y)==null||s.call(this);o.__$f|=1,o.setState({})}}(n),typeof t.type=="function"?t.type.displayName||t.type.name:"")}jl=n,hn(l)}});Bl("__e",function(e,t,l,n){hn(),jl=void 0,e(t,l,n)});Bl("diffed",function(e,t){hn(),jl=void 0;var l;if(typeof t.type=="string"&&(l=t.__e)){var{__np:n,props:o}=t,s=l.U;if(s)for(var f in s){var c=s[f];if(!(c===void 0||n&&(f in n)))c.d(),s[f]=void 0}if(n){if(!s)s={},l.U=s;for(var _ in n){var h=s[_],d=n[_];if(h===void 0)h=Yf(l,_,d,o),s[_]=h;else h.o(d,o)}}}e(t)});function Yf(e,t,l,n){var o=t in e&&e.ownerSVGElement===void 0,s=Un(l);return{o:function(f,c){s.value=f,n=c},d:Jt(function(){this.N=Mr;var f=s.value.value;if(n[t]!==f)if(n[t]=f,o)e[t]=f;else if(f!=null&&(f!==!1||t[4]==="-"))e.setAttribute(t,f);else e.removeAttribute(t)})}}Bl("unmount",function(e,t){if(typeof t.type=="string"){var l=t.__e;if(l){var n=l.U;if(n){l.U=void 0;for(var o in n){var s=n[o];if(s)s.d()}}}var f=t.__np;if(f){var c=t.props;for(var _ in f)c[_]=f[_]}t.__np=void 0}else{var h=t.__c;if(h){h.__$f|=8;var d=h.__$u;if(d)h.__$u=void 0,d.d()}}e(t)});Bl("__h",function(e,t,l,n){if(n<3)t.__$f|=2;e(t,l,n)});zl.prototype.shouldComponentUpdate=function(e,t){if(this.__R)return!0;var l=this.__$u,n=l&&l.s!==void 0;for(var o in t)return!0;if(this.__f||typeof this.u=="boolean"&&this.u===!0){var s=2&this.__$f;if(!(n||s||4&this.__$f))return!0;if(1&this.__$f)return!0}else{if(!(n||4&this.__$f))return!0;if(3&this.__$f)return!0}for(var f in e)if(f!=="__source"&&e[f]!==this.props[f])return!0;for(var c in this.props)if(!(c in e))return!0;return!1};function qf(e,t){return _l(function(){return Un(e,t)},[])}function aa(e,t){var l=Wi(e);return l.current=e,jl.__$f|=4,_l(function(){return pn(function(){return l.current()},t)},[])}var Kf=typeof requestAnimationFrame>"u"?setTimeout:function(e){var t=function(){clearTimeout(l),cancelAnimationFrame(n),e()},l=setTimeout(t,35),n=requestAnimationFrame(t)},Jf=function(e){queueMicrotask(function(){queueMicrotask(e)})};function Zf(){Il(function(){var e;while(e=xr.shift())Bi.call(e)})}function Qf(){if(xr.push(this)===1)(le.requestAnimationFrame||Kf)(Zf)}function Xf(){Il(function(){var e;while(e=Tr.shift())Bi.call(e)})}function Mr(){if(Tr.push(this)===1)(le.requestAnimationFrame||Jf)(Xf)}function _a(e,t){var l=Wi(e);l.current=e;var n=jl;zi(function(){return Jt(function(){if(this.N=Qf,!(n&&8&n.__$f))return l.current()},t)},[])}function pa(e){var t=_l(function(){return e()},[]);return zi(function(){return t[Symbol.dispose]},[t]),t}var eu=Symbol.for("pv"),tu=0;function Ar(e,t,l,n,o,s){t||(t={});var f,c,_=t;if("ref"in _&&typeof e!="function")for(c in _={},t)c=="ref"?f=t[c]:_[c]=t[c];var h={type:e,props:_,key:l,ref:f,__k:null,__:null,__b:0,__e:null,__c:null,constructor:eu,__v:--tu,__i:-1,__u:0};return(o||s)&&(h.__source=o,h.__self=s),le.vnode&&le.vnode(h),h}var lu="u-hz",nu="u-vt",iu="u-title",ou="u-wrap",ru="u-under",su="u-over",fu="u-axis",ml="u-off",uu="u-select",cu="u-cursor-x",au="u-cursor-y",_u="u-cursor-pt",pu="u-legend",hu="u-live",du="u-inline",mu="u-series",gu="u-marker",Pr="u-label",vu="u-value";var Dr="#0000";var Ql=typeof window<"u",Ji=Ql?document:null,Yl=Ql?window:null,yu=Ql?navigator:null,se,jn;function Zi(){let e=devicePixelRatio;if(se!=e)se=e,jn&&Xi("change",jn,Zi),jn=matchMedia(\`(min-resolution: \${se-0.001}dppx) and (max-resolution: \${se+0.001}dppx)\`),gl("change",jn,Zi),Yl.dispatchEvent(new CustomEvent("dppxchange"))}function rt(e,t){if(t!=null){let l=e.classList;!l.contains(t)&&l.add(t)}}function Qi(e,t){let l=e.classList;l.contains(t)&&l.remove(t)}function ye(e,t,l){e.style[t]=l+"px"}function kt(e,t,l,n){let o=Ji.createElement(e);if(t!=null)rt(o,t);if(l!=null)l.insertBefore(o,n);return o}function dt(e,t){return kt("div",e,t)}var Cr=new WeakMap;function Lt(e,t,l,n,o){let s="translate("+t+"px,"+l+"px)",f=Cr.get(e);if(s!=f)if(e.style.transform=s,Cr.set(e,s),t<0||l<0||t>n||l>o)rt(e,ml);else Qi(e,ml)}var Lr=new WeakMap;function Hr(e,t,l){let n=t+l,o=Lr.get(e);if(n!=o)Lr.set(e,n),e.style.background=t,e.style.borderColor=l}var Fr=new WeakMap;function Nr(e,t,l,n){let o=t+""+l,s=Fr.get(e);if(o!=s)Fr.set(e,o),e.style.height=l+"px",e.style.width=t+"px",e.style.marginLeft=n?-t/2+"px":0,e.style.marginTop=n?-l/2+"px":0}var ro={passive:!0},wu={...ro,capture:!0};function gl(e,t,l,n){t.addEventListener(e,l,n?wu:ro)}function Xi(e,t,l,n){t.removeEventListener(e,l,ro)}Ql&&Zi();function bt(e,t,l,n){let o;l=l||0,n=n||t.length-1;let s=n<=2147483647;while(n-l>1)if(o=s?l+n>>1:st((l+n)/2),t[o]<e)l=o;else n=o;if(e-t[l]<=t[n]-e)return l;return n}function us(e){return(l,n,o)=>{let s=-1,f=-1;for(let c=n;c<=o;c++)if(e(l[c])){s=c;break}for(let c=o;c>=n;c--)if(e(l[c])){f=c;break}return[s,f]}}var cs=(e)=>e!=null,as=(e)=>e!=null&&e>0,Jn=us(cs),Su=us(as);function ku(e,t,l,n=0,o=!1){let s=o?Su:Jn,f=o?as:cs;[t,l]=s(e,t,l);let c=e[t],_=e[t];if(t>-1)if(n==1)c=e[t],_=e[l];else if(n==-1)c=e[l],_=e[t];else for(let h=t;h<=l;h++){let d=e[h];if(f(d)){if(d<c)c=d;else if(d>_)_=d}}return[c??_e,_??-_e]}function Zn(e,t,l,n){let o=Vr(e),s=Vr(t);if(e==t)if(o==-1)e*=l,t/=l;else e/=l,t*=l;let f=l==10?zt:_s,c=o==1?st:mt,_=s==1?mt:st,h=c(f(Fe(e))),d=_(f(Fe(t))),g=ql(l,h),y=ql(l,d);if(l==10){if(h<0)g=pe(g,-h);if(d<0)y=pe(y,-d)}if(n||l==2)e=g*o,t=y*s;else e=ms(e,g),t=Qn(t,y);return[e,t]}function so(e,t,l,n){let o=Zn(e,t,l,n);if(e==0)o[0]=0;if(t==0)o[1]=0;return o}var fo=0.1,Or={mode:3,pad:fo},gn={pad:0,soft:null,mode:0},bu={min:gn,max:gn};function qn(e,t,l,n){if(Xn(l))return Rr(e,t,l);return gn.pad=l,gn.soft=n?0:null,gn.mode=n?3:0,Rr(e,t,bu)}function oe(e,t){return e==null?t:e}function xu(e,t,l){t=oe(t,0),l=oe(l,e.length-1);while(t<=l){if(e[t]!=null)return!0;t++}return!1}function Rr(e,t,l){let{min:n,max:o}=l,s=oe(n.pad,0),f=oe(o.pad,0),c=oe(n.hard,-_e),_=oe(o.hard,_e),h=oe(n.soft,_e),d=oe(o.soft,-_e),g=oe(n.mode,0),y=oe(o.mode,0),m=t-e,x=zt(m),A=Je(Fe(e),Fe(t)),M=zt(A),C=Fe(M-x);if(m<0.000000000000000000000001||C>10){if(m=0,e==0||t==0){if(m=0.000000000000000000000001,g==2&&h!=_e)s=0;if(y==2&&d!=-_e)f=0}}let w=m||A||1000,P=zt(w),k=ql(10,st(P)),q=w*(m==0?e==0?0.1:1:s),N=pe(ms(e-q,k/10),24),K=e>=h&&(g==1||g==3&&N<=h||g==2&&N>=h)?h:_e,U=Je(c,N<K&&e>=K?K:xt(K,N)),Z=w*(m==0?t==0?0.1:1:f),I=pe(Qn(t+Z,k/10),24),E=t<=d&&(y==1||y==3&&I>=d||y==2&&I<=d)?d:-_e,G=xt(_,I>E&&t<=E?E:Je(E,I));if(U==G&&U==0)G=100;return[U,G]}var Tu=new Intl.NumberFormat(Ql?yu.language:"en-US"),uo=(e)=>Tu.format(e),ft=Math,{PI:Yn,abs:Fe,floor:st,round:He,ceil:mt,min:xt,max:Je,pow:ql,sign:Vr,log10:zt,log2:_s}=ft,Eu=(e,t=1)=>ft.sinh(e)*t,$i=(e,t=1)=>ft.asinh(e/t),_e=1/0;function zr(e){return(zt((e^e>>31)-(e>>31))|0)+1}function eo(e,t,l){return xt(Je(e,t),l)}function ps(e){return typeof e=="function"}function ee(e){return ps(e)?e:()=>e}var Mu=()=>{},hs=(e)=>e,ds=(e,t)=>t,Au=(e)=>null,Wr=(e)=>!0,Ir=(e,t)=>e==t,Pu=/\\.\\d*?(?=9{6,}|0{6,})/gm,vl=(e)=>{if(vs(e)||Qt.has(e))return e;let t=\`\${e}\`,l=t.match(Pu);if(l==null)return e;let n=l[0].length-1;if(t.indexOf("e-")!=-1){let[o,s]=t.split("e");return+\`\${vl(o)}e\${s}\`}return pe(e,n)};function hl(e,t){return vl(pe(vl(e/t))*t)}function Qn(e,t){return vl(mt(vl(e/t))*t)}function ms(e,t){return vl(st(vl(e/t))*t)}function pe(e,t=0){if(vs(e))return e;let l=10**t,n=e*l*(1+Number.EPSILON);return He(n)/l}var Qt=new Map;function gs(e){return((""+e).split(".")[1]||"").length}function yn(e,t,l,n){let o=[],s=n.map(gs);for(let f=t;f<l;f++){let c=Fe(f),_=pe(ql(e,f),c);for(let h=0;h<n.length;h++){let d=e==10?+\`\${n[h]}e\${f}\`:n[h]*_,g=(f>=0?0:c)+(f>=s[h]?0:s[h]),y=e==10?d:pe(d,g);o.push(y),Qt.set(y,g)}}return o}var vn={},co=[],Kl=[null,null],Zt=Array.isArray,vs=Number.isInteger,Du=(e)=>e===void 0;function Ur(e){return typeof e=="string"}function Xn(e){let t=!1;if(e!=null){let l=e.constructor;t=l==null||l==Object}return t}function Cu(e){return e!=null&&typeof e=="object"}var Lu=Object.getPrototypeOf(Uint8Array),ys="__proto__";function Jl(e,t=Xn){let l;if(Zt(e)){let n=e.find((o)=>o!=null);if(Zt(n)||t(n)){l=Array(e.length);for(let o=0;o<e.length;o++)l[o]=Jl(e[o],t)}else l=e.slice()}else if(e instanceof Lu)l=e.slice();else if(t(e)){l={};for(let n in e)if(n!=ys)l[n]=Jl(e[n],t)}else l=e;return l}function Pe(e){let t=arguments;for(let l=1;l<t.length;l++){let n=t[l];for(let o in n)if(o!=ys)if(Xn(e[o]))Pe(e[o],Jl(n[o]));else e[o]=Jl(n[o])}return e}var Hu=0,Fu=1,Nu=2;function Ou(e,t,l){for(let n=0,o,s=-1;n<t.length;n++){let f=t[n];if(f>s){o=f-1;while(o>=0&&e[o]==null)e[o--]=null;o=f+1;while(o<l&&e[o]==null)e[s=o++]=null}}}function Ru(e,t){if(Wu(e)){let f=e[0].slice();for(let c=1;c<e.length;c++)f.push(...e[c].slice(1));if(!Iu(f[0]))f=zu(f);return f}let l=new Set;for(let f=0;f<e.length;f++){let _=e[f][0],h=_.length;for(let d=0;d<h;d++)l.add(_[d])}let n=[Array.from(l).sort((f,c)=>f-c)],o=n[0].length,s=new Map;for(let f=0;f<o;f++)s.set(n[0][f],f);for(let f=0;f<e.length;f++){let c=e[f],_=c[0];for(let h=1;h<c.length;h++){let d=c[h],g=Array(o).fill(void 0),y=t?t[f][h]:Fu,m=[];for(let x=0;x<d.length;x++){let A=d[x],M=s.get(_[x]);if(A===null){if(y!=Hu){if(g[M]=A,y==Nu)m.push(M)}}else g[M]=A}Ou(g,m,o),n.push(g)}}return n}var Vu=typeof queueMicrotask>"u"?(e)=>Promise.resolve().then(e):queueMicrotask;function zu(e){let t=e[0],l=t.length,n=Array(l);for(let s=0;s<n.length;s++)n[s]=s;n.sort((s,f)=>t[s]-t[f]);let o=[];for(let s=0;s<e.length;s++){let f=e[s],c=Array(l);for(let _=0;_<l;_++)c[_]=f[n[_]];o.push(c)}return o}function Wu(e){let t=e[0][0],l=t.length;for(let n=1;n<e.length;n++){let o=e[n][0];if(o.length!=l)return!1;if(o!=t){for(let s=0;s<l;s++)if(o[s]!=t[s])return!1}}return!0}function Iu(e,t=100){let l=e.length;if(l<=1)return!0;let n=0,o=l-1;while(n<=o&&e[n]==null)n++;while(o>=n&&e[o]==null)o--;if(o<=n)return!0;let s=Je(1,st((o-n+1)/t));for(let f=e[n],c=n+s;c<=o;c+=s){let _=e[c];if(_!=null){if(_<=f)return!1;f=_}}return!0}var ws=["January","February","March","April","May","June","July","August","September","October","November","December"],Ss=["Sunday","Monday","Tuesday","Wednesday","Thursday","Friday","Saturday"];function ks(e){return e.slice(0,3)}var Uu=Ss.map(ks),Gu=ws.map(ks),ju={MMMM:ws,MMM:Gu,WWWW:Ss,WWW:Uu};function dn(e){return(e<10?"0":"")+e}function Bu(e){return(e<10?"00":e<100?"0":"")+e}var $u={YYYY:(e)=>e.getFullYear(),YY:(e)=>(e.getFullYear()+"").slice(2),MMMM:(e,t)=>t.MMMM[e.getMonth()],MMM:(e,t)=>t.MMM[e.getMonth()],MM:(e)=>dn(e.getMonth()+1),M:(e)=>e.getMonth()+1,DD:(e)=>dn(e.getDate()),D:(e)=>e.getDate(),WWWW:(e,t)=>t.WWWW[e.getDay()],WWW:(e,t)=>t.WWW[e.getDay()],HH:(e)=>dn(e.getHours()),H:(e)=>e.getHours(),h:(e)=>{let t=e.getHours();return t==0?12:t>12?t-12:t},AA:(e)=>e.getHours()>=12?"PM":"AM",aa:(e)=>e.getHours()>=12?"pm":"am",a:(e)=>e.getHours()>=12?"p":"a",mm:(e)=>dn(e.getMinutes()),m:(e)=>e.getMinutes(),ss:(e)=>dn(e.getSeconds()),s:(e)=>e.getSeconds(),fff:(e)=>Bu(e.getMilliseconds())};function ao(e,t){t=t||ju;let l=[],n=/\\{([a-z]+)\\}|[^{]+/gi,o;while(o=n.exec(e))l.push(o[0][0]=="{"?$u[o[1]]:o[0]);return(s)=>{let f="";for(let c=0;c<l.length;c++)f+=typeof l[c]=="string"?l[c]:l[c](s,t);return f}}var Yu=new Intl.DateTimeFormat().resolvedOptions().timeZone;function qu(e,t){let l;if(t=="UTC"||t=="Etc/UTC")l=new Date(+e+e.getTimezoneOffset()*60000);else if(t==Yu)l=e;else l=new Date(e.toLocaleString("en-US",{timeZone:t})),l.setMilliseconds(e.getMilliseconds());return l}var bs=(e)=>e%1==0,Kn=[1,2,2.5,5],Ku=yn(10,-32,0,Kn),xs=yn(10,0,32,Kn),Ju=xs.filter(bs),dl=Ku.concat(xs),_o=\`
-\`,Ts="{YYYY}",Gr=_o+Ts,Es="{M}/{D}",mn=_o+Es,Bn=mn+"/{YY}",Ms="{aa}",Zu="{h}:{mm}",$l=Zu+Ms,jr=_o+$l,Br=":{ss}",ue=null;function As(e){let t=e*1000,l=t*60,n=l*60,o=n*24,s=o*30,f=o*365,_=(e==1?yn(10,0,3,Kn).filter(bs):yn(10,-3,0,Kn)).concat([t,t*5,t*10,t*15,t*30,l,l*5,l*10,l*15,l*30,n,n*2,n*3,n*4,n*6,n*8,n*12,o,o*2,o*3,o*4,o*5,o*6,o*7,o*8,o*9,o*10,o*15,s,s*2,s*3,s*4,s*6,f,f*2,f*5,f*10,f*25,f*50,f*100]),h=[[f,Ts,ue,ue,ue,ue,ue,ue,1],[o*28,"{MMM}",Gr,ue,ue,ue,ue,ue,1],[o,Es,Gr,ue,ue,ue,ue,ue,1],[n,"{h}"+Ms,Bn,ue,mn,ue,ue,ue,1],[l,$l,Bn,ue,mn,ue,ue,ue,1],[t,Br,Bn+" "+$l,ue,mn+" "+$l,ue,jr,ue,1],[e,Br+".{fff}",Bn+" "+$l,ue,mn+" "+$l,ue,jr,ue,1]];function d(g){return(y,m,x,A,M,C)=>{let w=[],P=M>=f,k=M>=s&&M<f,q=g(x),N=pe(q*e,3),K=Yi(q.getFullYear(),P?0:q.getMonth(),k||P?1:q.getDate()),U=pe(K*e,3);if(k||P){let Z=k?M/s:0,I=P?M/f:0,E=N==U?N:pe(Yi(K.getFullYear()+I,K.getMonth()+Z,1)*e,3),G=new Date(He(E/e)),L=G.getFullYear(),B=G.getMonth();for(let W=0;E<=A;W++){let te=Yi(L+I*W,B+Z*W,1),z=te-g(pe(te*e,3));if(E=pe((+te+z)*e,3),E<=A)w.push(E)}}else{let Z=M>=o?o:M,I=st(x)-st(N),E=U+I+Qn(N-U,Z);w.push(E);let G=g(E),L=G.getHours()+G.getMinutes()/l+G.getSeconds()/n,B=M/n,W=y.axes[m]._space,te=C/W;while(!0){if(E=pe(E+M,e==1?0:3),E>A)break;if(B>1){let z=st(pe(L+B,6))%24,ne=g(E).getHours()-z;if(ne>1)ne=-1;E-=ne*n,L=(L+B)%24;let ce=w[w.length-1];if(pe((E-ce)/M,3)*te>=0.7)w.push(E)}else w.push(E)}}return w}}return[_,h,d]}var[Qu,Xu,ec]=As(1),[tc,lc,nc]=As(0.001);yn(2,-53,53,[1]);function $r(e,t){return e.map((l)=>l.map((n,o)=>o==0||o==8||n==null?n:t(o==1||l[8]==0?n:l[1]+n)))}function Yr(e,t){return(l,n,o,s,f)=>{let c=t.find((x)=>f>=x[0])||t[t.length-1],_,h,d,g,y,m;return n.map((x)=>{let A=e(x),M=A.getFullYear(),C=A.getMonth(),w=A.getDate(),P=A.getHours(),k=A.getMinutes(),q=A.getSeconds(),N=M!=_&&c[2]||C!=h&&c[3]||w!=d&&c[4]||P!=g&&c[5]||k!=y&&c[6]||q!=m&&c[7]||c[1];return _=M,h=C,d=w,g=P,y=k,m=q,N(A)})}}function ic(e,t){let l=ao(t);return(n,o,s,f,c)=>o.map((_)=>l(e(_)))}function Yi(e,t,l){return new Date(e,t,l)}function qr(e,t){return t(e)}var oc="{YYYY}-{MM}-{DD} {h}:{mm}{aa}";function Kr(e,t){return(l,n,o,s)=>s==null?"--":t(e(n))}function rc(e,t){let l=e.series[t];return l.width?l.stroke(e,t):l.points.width?l.points.stroke(e,t):null}function sc(e,t){return e.series[t].fill(e,t)}var fc={show:!0,live:!0,isolate:!1,mount:Mu,markers:{show:!0,width:2,stroke:rc,fill:sc,dash:"solid"},idx:null,idxs:null,values:[]};function uc(e,t){let l=e.cursor.points,n=dt(),o=l.size(e,t);ye(n,"width",o),ye(n,"height",o);let s=o/-2;ye(n,"marginLeft",s),ye(n,"marginTop",s);let f=l.width(e,t,o);return f&&ye(n,"borderWidth",f),n}function cc(e,t){let l=e.series[t].points;return l._fill||l._stroke}function ac(e,t){let l=e.series[t].points;return l._stroke||l._fill}function _c(e,t){return e.series[t].points.size}var qi=[0,0];function pc(e,t,l){return qi[0]=t,qi[1]=l,qi}function $n(e,t,l,n=!0){return(o)=>{o.button==0&&(!n||o.target==t)&&l(o)}}function Ki(e,t,l,n=!0){return(o)=>{(!n||o.target==t)&&l(o)}}var hc={show:!0,x:!0,y:!0,lock:!1,move:pc,points:{one:!1,show:uc,size:_c,width:0,stroke:ac,fill:cc},bind:{mousedown:$n,mouseup:$n,click:$n,dblclick:$n,mousemove:Ki,mouseleave:Ki,mouseenter:Ki},drag:{setScale:!0,x:!0,y:!1,dist:0,uni:null,click:(e,t)=>{t.stopPropagation(),t.stopImmediatePropagation()},_x:!1,_y:!1},focus:{dist:(e,t,l,n,o)=>n-o,prox:-1,bias:0},hover:{skip:[void 0],prox:null,bias:0},left:-10,top:-10,idx:null,dataIdx:null,idxs:null,event:null},Ps={show:!0,stroke:"rgba(0,0,0,0.07)",width:2},po=Pe({},Ps,{filter:ds}),Ds=Pe({},po,{size:10}),Cs=Pe({},Ps,{show:!1}),ho='12px system-ui, -apple-system, "Segoe UI", Roboto, "Helvetica Neue", Arial, "Noto Sans", sans-serif, "Apple Color Emoji", "Segoe UI Emoji", "Segoe UI Symbol", "Noto Color Emoji"',Ls="bold "+ho,Hs=1.5,Jr={show:!0,scale:"x",stroke:"#000",space:50,gap:5,alignTo:1,size:50,labelGap:0,labelSize:30,labelFont:Ls,side:2,grid:po,ticks:Ds,border:Cs,font:ho,lineGap:Hs,rotate:0},dc="Value",mc="Time",Zr={show:!0,scale:"x",auto:!1,sorted:1,min:_e,max:-_e,idxs:[]};function gc(e,t,l,n,o){return t.map((s)=>s==null?"":uo(s))}function vc(e,t,l,n,o,s,f){let c=[],_=Qt.get(o)||0;l=f?l:pe(Qn(l,o),_);for(let h=l;h<=n;h=pe(h+o,_))c.push(Object.is(h,-0)?0:h);return c}function to(e,t,l,n,o,s,f){let c=[],_=e.scales[e.axes[t].scale].log,h=_==10?zt:_s,d=st(h(l));if(o=ql(_,d),_==10)o=dl[bt(o,dl)];let g=l,y=o*_;if(_==10)y=dl[bt(y,dl)];do{if(c.push(g),g=g+o,_==10&&!Qt.has(g))g=pe(g,Qt.get(o));if(g>=y){if(o=g,y=o*_,_==10)y=dl[bt(y,dl)]}}while(g<=n);return c}function yc(e,t,l,n,o,s,f){let _=e.scales[e.axes[t].scale].asinh,h=n>_?to(e,t,Je(_,l),n,o):[_],d=n>=0&&l<=0?[0]:[];return(l<-_?to(e,t,Je(_,-n),-l,o):[_]).reverse().map((y)=>-y).concat(d,h)}var Fs=/./,wc=/[12357]/,Sc=/[125]/,Qr=/1/,lo=(e,t,l,n)=>e.map((o,s)=>t==4&&o==0||s%n==0&&l.test(o.toExponential()[o<0?1:0])?o:null);function kc(e,t,l,n,o){let s=e.axes[l],f=s.scale,c=e.scales[f],_=e.valToPos,h=s._space,d=_(10,f),g=_(9,f)-d>=h?Fs:_(7,f)-d>=h?wc:_(5,f)-d>=h?Sc:Qr;if(g==Qr){let y=Fe(_(1,f)-d);if(y<h)return lo(t.slice().reverse(),c.distr,g,mt(h/y)).reverse()}return lo(t,c.distr,g,1)}function bc(e,t,l,n,o){let s=e.axes[l],{scale:f,_space:c}=s,_=e.valToPos,h=Fe(_(1,f)-_(2,f));if(h<c)return lo(t.slice().reverse(),3,Fs,mt(c/h)).reverse();return t}function xc(e,t,l,n){return n==null?"--":t==null?"":uo(t)}var Xr={show:!0,scale:"y",stroke:"#000",space:30,gap:5,alignTo:1,size:50,labelGap:0,labelSize:30,labelFont:Ls,side:3,grid:po,ticks:Ds,border:Cs,font:ho,lineGap:Hs,rotate:0};function Tc(e,t){let l=3+(e||1)*2;return pe(l*t,3)}function Ec(e,t){let{scale:l,idxs:n}=e.series[0],o=e._data[0],s=e.valToPos(o[n[0]],l,!0),f=e.valToPos(o[n[1]],l,!0),c=Fe(f-s),_=e.series[t],h=c/(_.points.space*se);return n[1]-n[0]<=h}var es={scale:null,auto:!0,sorted:0,min:_e,max:-_e},Ns=(e,t,l,n,o)=>o,ts={show:!0,auto:!0,sorted:0,gaps:Ns,alpha:1,facets:[Pe({},es,{scale:"x"}),Pe({},es,{scale:"y"})]},ls={scale:"y",auto:!0,sorted:0,show:!0,spanGaps:!1,gaps:Ns,alpha:1,points:{show:Ec,filter:null},values:null,min:_e,max:-_e,idxs:[],path:null,clip:null};function Mc(e,t,l,n,o){return l/10}var Os={time:!0,auto:!0,distr:1,log:10,asinh:1,min:null,max:null,dir:1,ori:0},Ac=Pe({},Os,{time:!1,ori:1}),ns={};function Rs(e,t){let l=ns[e];if(!l){if(l={key:e,plots:[],sub(n){l.plots.push(n)},unsub(n){l.plots=l.plots.filter((o)=>o!=n)},pub(n,o,s,f,c,_,h){for(let d=0;d<l.plots.length;d++)l.plots[d]!=o&&l.plots[d].pub(n,o,s,f,c,_,h)}},e!=null)ns[e]=l}return l}var Zl=1,no=2;function yl(e,t,l){let n=e.mode,o=e.series[t],s=n==2?e._data[t]:e._data,{scales:f,bbox:c}=e,_=s[0],h=n==2?s[1]:s[t],d=n==2?f[o.facets[0].scale]:f[e.series[0].scale],g=n==2?f[o.facets[1].scale]:f[o.scale],{left:y,top:m,width:x,height:A}=c,{valToPosH:M,valToPosV:C}=e;return d.ori==0?l(o,_,h,d,g,M,C,y,m,x,A,ti,Xl,ni,zs,Is):l(o,_,h,d,g,C,M,m,y,A,x,li,en,vo,Ws,Us)}function mo(e,t){let l=0,n=0,o=oe(e.bands,co);for(let s=0;s<o.length;s++){let f=o[s];if(f.series[0]==t)l=f.dir;else if(f.series[1]==t)if(f.dir==1)n|=1;else n|=2}return[l,n==1?-1:n==2?1:n==3?2:0]}function Pc(e,t,l,n,o){let s=e.mode,f=e.series[t],c=s==2?f.facets[1].scale:f.scale,_=e.scales[c];return o==-1?_.min:o==1?_.max:_.distr==3?_.dir==1?_.min:_.max:0}function Wt(e,t,l,n,o,s){return yl(e,t,(f,c,_,h,d,g,y,m,x,A,M)=>{let C=f.pxRound,w=h.dir*(h.ori==0?1:-1),P=h.ori==0?Xl:en,k,q;if(w==1)k=l,q=n;else k=n,q=l;let N=C(g(c[k],h,A,m)),K=C(y(_[k],d,M,x)),U=C(g(c[q],h,A,m)),Z=C(y(s==1?d.max:d.min,d,M,x)),I=new Path2D(o);return P(I,U,Z),P(I,N,Z),P(I,N,K),I})}function ei(e,t,l,n,o,s){let f=null;if(e.length>0){f=new Path2D;let c=t==0?ni:vo,_=l;for(let g=0;g<e.length;g++){let y=e[g];if(y[1]>y[0]){let m=y[0]-_;m>0&&c(f,_,n,m,n+s),_=y[1]}}let h=l+o-_,d=10;h>0&&c(f,_,n-d/2,h,n+s+d)}return f}function Dc(e,t,l){let n=e[e.length-1];if(n&&n[0]==t)n[1]=l;else e.push([t,l])}function go(e,t,l,n,o,s,f){let c=[],_=e.length;for(let h=o==1?l:n;h>=l&&h<=n;h+=o)if(t[h]===null){let g=h,y=h;if(o==1)while(++h<=n&&t[h]===null)y=h;else while(--h>=l&&t[h]===null)y=h;let m=s(e[g]),x=y==g?m:s(e[y]),A=g-o;m=f<=0&&A>=0&&A<_?s(e[A]):m;let C=y+o;if(x=f>=0&&C>=0&&C<_?s(e[C]):x,x>=m)c.push([m,x])}return c}function is(e){return e==0?hs:e==1?He:(t)=>hl(t,e)}function Vs(e){let t=e==0?ti:li,l=e==0?(o,s,f,c,_,h)=>{o.arcTo(s,f,c,_,h)}:(o,s,f,c,_,h)=>{o.arcTo(f,s,_,c,h)},n=e==0?(o,s,f,c,_)=>{o.rect(s,f,c,_)}:(o,s,f,c,_)=>{o.rect(f,s,_,c)};return(o,s,f,c,_,h=0,d=0)=>{if(h==0&&d==0)n(o,s,f,c,_);else h=xt(h,c/2,_/2),d=xt(d,c/2,_/2),t(o,s+h,f),l(o,s+c,f,s+c,f+_,h),l(o,s+c,f+_,s,f+_,d),l(o,s,f+_,s,f,d),l(o,s,f,s+c,f,h),o.closePath()}}var ti=(e,t,l)=>{e.moveTo(t,l)},li=(e,t,l)=>{e.moveTo(l,t)},Xl=(e,t,l)=>{e.lineTo(t,l)},en=(e,t,l)=>{e.lineTo(l,t)},ni=Vs(0),vo=Vs(1),zs=(e,t,l,n,o,s)=>{e.arc(t,l,n,o,s)},Ws=(e,t,l,n,o,s)=>{e.arc(l,t,n,o,s)},Is=(e,t,l,n,o,s,f)=>{e.bezierCurveTo(t,l,n,o,s,f)},Us=(e,t,l,n,o,s,f)=>{e.bezierCurveTo(l,t,o,n,f,s)};function Gs(e){return(t,l,n,o,s)=>yl(t,l,(f,c,_,h,d,g,y,m,x,A,M)=>{let{pxRound:C,points:w}=f,P,k;if(h.ori==0)P=ti,k=zs;else P=li,k=Ws;let q=pe(w.width*se,3),N=(w.size-w.width)/2*se,K=pe(N*2,3),U=new Path2D,Z=new Path2D,{left:I,top:E,width:G,height:L}=t.bbox;ni(Z,I-K,E-K,G+K*2,L+K*2);let B=(W)=>{if(_[W]!=null){let te=C(g(c[W],h,A,m)),z=C(y(_[W],d,M,x));P(U,te+N,z),k(U,te,z,N,0,Yn*2)}};if(s)s.forEach(B);else for(let W=n;W<=o;W++)B(W);return{stroke:q>0?U:null,fill:U,clip:Z,flags:Zl|no}})}function js(e){return(t,l,n,o,s,f)=>{if(n!=o){if(s!=n&&f!=n)e(t,l,n);if(s!=o&&f!=o)e(t,l,o);e(t,l,f)}}}var Cc=js(Xl),Lc=js(en);function Bs(e){let t=oe(e?.alignGaps,0);return(l,n,o,s)=>yl(l,n,(f,c,_,h,d,g,y,m,x,A,M)=>{[o,s]=Jn(_,o,s);let C=f.pxRound,w=(L)=>C(g(L,h,A,m)),P=(L)=>C(y(L,d,M,x)),k,q;if(h.ori==0)k=Xl,q=Cc;else k=en,q=Lc;let N=h.dir*(h.ori==0?1:-1),K={stroke:new Path2D,fill:null,clip:null,band:null,gaps:null,flags:Zl},U=K.stroke,Z=!1;if(s-o>=A*4){let L=(R)=>l.posToVal(R,h.key,!0),B=null,W=null,te,z,Ze,we=w(c[N==1?o:s]),ne=w(c[o]),ce=w(c[s]),Q=L(N==1?ne+1:ce-1);for(let R=N==1?o:s;R>=o&&R<=s;R+=N){let De=c[R],Se=(N==1?De<Q:De>Q)?we:w(De),fe=_[R];if(Se==we){if(fe!=null){if(z=fe,B==null)k(U,Se,P(z)),te=B=W=z;else if(z<B)B=z;else if(z>W)W=z}else if(fe===null)Z=!0}else{if(B!=null)q(U,we,P(B),P(W),P(te),P(z));if(fe!=null)z=fe,k(U,Se,P(z)),B=W=te=z;else if(B=W=null,fe===null)Z=!0;we=Se,Q=L(we+N)}}if(B!=null&&B!=W&&Ze!=we)q(U,we,P(B),P(W),P(te),P(z))}else for(let L=N==1?o:s;L>=o&&L<=s;L+=N){let B=_[L];if(B===null)Z=!0;else if(B!=null)k(U,w(c[L]),P(B))}let[E,G]=mo(l,n);if(f.fill!=null||E!=0){let L=K.fill=new Path2D(U),B=f.fillTo(l,n,f.min,f.max,E),W=P(B),te=w(c[o]),z=w(c[s]);if(N==-1)[z,te]=[te,z];k(L,z,W),k(L,te,W)}if(!f.spanGaps){let L=[];Z&&L.push(...go(c,_,o,s,N,w,t)),K.gaps=L=f.gaps(l,n,o,s,L),K.clip=ei(L,h.ori,m,x,A,M)}if(G!=0)K.band=G==2?[Wt(l,n,o,s,U,-1),Wt(l,n,o,s,U,1)]:Wt(l,n,o,s,U,G);return K})}function Hc(e){let t=oe(e.align,1),l=oe(e.ascDesc,!1),n=oe(e.alignGaps,0),o=oe(e.extend,!1);return(s,f,c,_)=>yl(s,f,(h,d,g,y,m,x,A,M,C,w,P)=>{[c,_]=Jn(g,c,_);let k=h.pxRound,{left:q,width:N}=s.bbox,K=(ne)=>k(x(ne,y,w,M)),U=(ne)=>k(A(ne,m,P,C)),Z=y.ori==0?Xl:en,I={stroke:new Path2D,fill:null,clip:null,band:null,gaps:null,flags:Zl},E=I.stroke,G=y.dir*(y.ori==0?1:-1),L=U(g[G==1?c:_]),B=K(d[G==1?c:_]),W=B,te=B;if(o&&t==-1)te=q,Z(E,te,L);Z(E,B,L);for(let ne=G==1?c:_;ne>=c&&ne<=_;ne+=G){let ce=g[ne];if(ce==null)continue;let Q=K(d[ne]),R=U(ce);if(t==1)Z(E,Q,L);else Z(E,W,R);Z(E,Q,R),L=R,W=Q}let z=W;if(o&&t==1)z=q+N,Z(E,z,L);let[Ze,we]=mo(s,f);if(h.fill!=null||Ze!=0){let ne=I.fill=new Path2D(E),ce=h.fillTo(s,f,h.min,h.max,Ze),Q=U(ce);Z(ne,z,Q),Z(ne,te,Q)}if(!h.spanGaps){let ne=[];ne.push(...go(d,g,c,_,G,K,n));let ce=h.width*se/2,Q=l||t==1?ce:-ce,R=l||t==-1?-ce:ce;ne.forEach((De)=>{De[0]+=Q,De[1]+=R}),I.gaps=ne=h.gaps(s,f,c,_,ne),I.clip=ei(ne,y.ori,M,C,w,P)}if(we!=0)I.band=we==2?[Wt(s,f,c,_,E,-1),Wt(s,f,c,_,E,1)]:Wt(s,f,c,_,E,we);return I})}function os(e,t,l,n,o,s,f=_e){if(e.length>1){let c=null;for(let _=0,h=1/0;_<e.length;_++)if(t[_]!==void 0){if(c!=null){let d=Fe(e[_]-e[c]);if(d<h)h=d,f=Fe(l(e[_],n,o,s)-l(e[c],n,o,s))}c=_}}return f}function Fc(e){e=e||vn;let t=oe(e.size,[0.6,_e,1]),l=e.align||0,n=e.gap||0,o=e.radius;o=o==null?[0,0]:typeof o=="number"?[o,0]:o;let s=ee(o),f=1-t[0],c=oe(t[1],_e),_=oe(t[2],1),h=oe(e.disp,vn),d=oe(e.each,(m)=>{}),{fill:g,stroke:y}=h;return(m,x,A,M)=>yl(m,x,(C,w,P,k,q,N,K,U,Z,I,E)=>{let G=C.pxRound,L=l,B=n*se,W=c*se,te=_*se,z,Ze;if(k.ori==0)[z,Ze]=s(m,x);else[Ze,z]=s(m,x);let we=k.dir*(k.ori==0?1:-1),ne=k.ori==0?ni:vo,ce=k.ori==0?d:(F,he,Ce,bl,tl,Et,ll)=>{d(F,he,Ce,tl,bl,ll,Et)},Q=oe(m.bands,co).find((F)=>F.series[0]==x),R=Q!=null?Q.dir:0,De=C.fillTo(m,x,C.min,C.max,R),Be=G(K(De,q,E,Z)),Se,fe,gt,et=I,xe=G(C.width*se),Tt=!1,Ht=null,ut=null,It=null,wl=null;if(g!=null&&(xe==0||y!=null)){if(Tt=!0,Ht=g.values(m,x,A,M),ut=new Map,new Set(Ht).forEach((F)=>{if(F!=null)ut.set(F,new Path2D)}),xe>0)It=y.values(m,x,A,M),wl=new Map,new Set(It).forEach((F)=>{if(F!=null)wl.set(F,new Path2D)})}let{x0:Sl,size:tn}=h;if(Sl!=null&&tn!=null){if(L=1,w=Sl.values(m,x,A,M),Sl.unit==2)w=w.map((Ce)=>m.posToVal(U+Ce*I,k.key,!0));let F=tn.values(m,x,A,M);if(tn.unit==2)fe=F[0]*I;else fe=N(F[0],k,I,U)-N(0,k,I,U);et=os(w,P,N,k,I,U,et),gt=et-fe+B}else et=os(w,P,N,k,I,U,et),gt=et*f+B,fe=et-gt;if(gt<1)gt=0;if(xe>=fe/2)xe=0;if(gt<5)G=hs;let wn=gt>0,Xt=et-gt-(wn?xe:0);fe=G(eo(Xt,te,W)),Se=(L==0?fe/2:L==we?0:fe)-L*we*((L==0?B/2:0)+(wn?xe/2:0));let $e={stroke:null,fill:null,clip:null,band:null,gaps:null,flags:0},kl=Tt?null:new Path2D,Ft=null;if(Q!=null)Ft=m.data[Q.series[1]];else{let{y0:F,y1:he}=h;if(F!=null&&he!=null)P=he.values(m,x,A,M),Ft=F.values(m,x,A,M)}let el=z*fe,J=Ze*fe;for(let F=we==1?A:M;F>=A&&F<=M;F+=we){let he=P[F];if(he==null)continue;if(Ft!=null){let Qe=Ft[F]??0;if(he-Qe==0)continue;Be=K(Qe,q,E,Z)}let Ce=k.distr!=2||h!=null?w[F]:F,bl=N(Ce,k,I,U),tl=K(oe(he,De),q,E,Z),Et=G(bl-Se),ll=G(Je(tl,Be)),tt=G(xt(tl,Be)),ct=ll-tt;if(he!=null){let Qe=he<0?J:el,vt=he<0?el:J;if(Tt){if(xe>0&&It[F]!=null)ne(wl.get(It[F]),Et,tt+st(xe/2),fe,Je(0,ct-xe),Qe,vt);if(Ht[F]!=null)ne(ut.get(Ht[F]),Et,tt+st(xe/2),fe,Je(0,ct-xe),Qe,vt)}else ne(kl,Et,tt+st(xe/2),fe,Je(0,ct-xe),Qe,vt);ce(m,x,F,Et-xe/2,tt,fe+xe,ct)}}if(xe>0)$e.stroke=Tt?wl:kl;else if(!Tt)$e._fill=C.width==0?C._fill:C._stroke??C._fill,$e.width=0;return $e.fill=Tt?ut:kl,$e})}function Nc(e,t){let l=oe(t?.alignGaps,0);return(n,o,s,f)=>yl(n,o,(c,_,h,d,g,y,m,x,A,M,C)=>{[s,f]=Jn(h,s,f);let w=c.pxRound,P=(z)=>w(y(z,d,M,x)),k=(z)=>w(m(z,g,C,A)),q,N,K;if(d.ori==0)q=ti,K=Xl,N=Is;else q=li,K=en,N=Us;let U=d.dir*(d.ori==0?1:-1),Z=P(_[U==1?s:f]),I=Z,E=[],G=[];for(let z=U==1?s:f;z>=s&&z<=f;z+=U)if(h[z]!=null){let we=_[z],ne=P(we);E.push(I=ne),G.push(k(h[z]))}let L={stroke:e(E,G,q,K,N,w),fill:null,clip:null,band:null,gaps:null,flags:Zl},B=L.stroke,[W,te]=mo(n,o);if(c.fill!=null||W!=0){let z=L.fill=new Path2D(B),Ze=c.fillTo(n,o,c.min,c.max,W),we=k(Ze);K(z,I,we),K(z,Z,we)}if(!c.spanGaps){let z=[];z.push(...go(_,h,s,f,U,P,l)),L.gaps=z=c.gaps(n,o,s,f,z),L.clip=ei(z,d.ori,x,A,M,C)}if(te!=0)L.band=te==2?[Wt(n,o,s,f,B,-1),Wt(n,o,s,f,B,1)]:Wt(n,o,s,f,B,te);return L})}function Oc(e){return Nc(Rc,e)}function Rc(e,t,l,n,o,s){let f=e.length;if(f<2)return null;let c=new Path2D;if(l(c,e[0],t[0]),f==2)n(c,e[1],t[1]);else{let _=Array(f),h=Array(f-1),d=Array(f-1),g=Array(f-1);for(let y=0;y<f-1;y++)d[y]=t[y+1]-t[y],g[y]=e[y+1]-e[y],h[y]=d[y]/g[y];_[0]=h[0];for(let y=1;y<f-1;y++)if(h[y]===0||h[y-1]===0||h[y-1]>0!==h[y]>0)_[y]=0;else if(_[y]=3*(g[y-1]+g[y])/((2*g[y]+g[y-1])/h[y-1]+(g[y]+2*g[y-1])/h[y]),!isFinite(_[y]))_[y]=0;_[f-1]=h[f-2];for(let y=0;y<f-1;y++)o(c,e[y]+g[y]/3,t[y]+_[y]*g[y]/3,e[y+1]-g[y]/3,t[y+1]-_[y+1]*g[y]/3,e[y+1],t[y+1])}return c}var io=new Set;function rs(){for(let e of io)e.syncRect(!0)}if(Ql)gl("resize",Yl,rs),gl("scroll",Yl,rs,!0),gl("dppxchange",Yl,()=>{je.pxRatio=se});var Vc=Bs(),zc=Gs();function ss(e,t,l,n){return(n?[e[0],e[1]].concat(e.slice(2)):[e[0]].concat(e.slice(1))).map((s,f)=>oo(s,f,t,l))}function Wc(e,t){return e.map((l,n)=>n==0?{}:Pe({},t,l))}function oo(e,t,l,n){return Pe({},t==0?l:n,e)}function $s(e,t,l){return t==null?Kl:[t,l]}var Ic=$s;function Uc(e,t,l){return t==null?Kl:qn(t,l,fo,!0)}function Ys(e,t,l,n){return t==null?Kl:Zn(t,l,e.scales[n].log,!1)}var Gc=Ys;function qs(e,t,l,n){return t==null?Kl:so(t,l,e.scales[n].log,!1)}var jc=qs;function Bc(e,t,l,n,o){let s=Je(zr(e),zr(t)),f=t-e,c=bt(o/n*f,l);do{let _=l[c],h=n*_/f;if(h>=o&&s+(_<5?Qt.get(_):0)<=17)return[_,h]}while(++c<l.length);return[0,0]}function fs(e){let t,l;return e=e.replace(/(\\d+)px/,(n,o)=>(t=He((l=+o)*se))+"px"),[e,t,l]}function $c(e){if(e.show)[e.font,e.labelFont].forEach((t)=>{let l=pe(t[2]*se,1);t[0]=t[0].replace(/[0-9.]+px/,l+"px"),t[1]=l})}function je(e,t,l){let n={mode:oe(e.mode,1)},o=n.mode;function s(i,r,u,a){let p=r.valToPct(i);return a+u*(r.dir==-1?1-p:p)}function f(i,r,u,a){let p=r.valToPct(i);return a+u*(r.dir==-1?p:1-p)}function c(i,r,u,a){return r.ori==0?s(i,r,u,a):f(i,r,u,a)}n.valToPosH=s,n.valToPosV=f;let _=!1;n.status=0;let h=n.root=dt("uplot");if(e.id!=null)h.id=e.id;if(rt(h,e.class),e.title){let i=dt(iu,h);i.textContent=e.title}let d=kt("canvas"),g=n.ctx=d.getContext("2d"),y=dt(ou,h);gl("click",y,(i)=>{if(i.target===x)(de!=Fl||ke!=Nl)&&Ue.click(n,i)},!0);let m=n.under=dt(ru,y);y.appendChild(d);let x=n.over=dt(su,y);e=Jl(e);let A=+oe(e.pxAlign,1),M=is(A);(e.plugins||[]).forEach((i)=>{if(i.opts)e=i.opts(n,e)||e});let C=e.ms||0.001,w=n.series=o==1?ss(e.series||[],Zr,ls,!1):Wc(e.series||[null],ts),P=n.axes=ss(e.axes||[],Jr,Xr,!0),k=n.scales={},q=n.bands=e.bands||[];q.forEach((i)=>{i.fill=ee(i.fill||null),i.dir=oe(i.dir,-1)});let N=o==2?w[1].facets[0].scale:w[0].scale,K={axes:af,series:rf},U=(e.drawOrder||["axes","series"]).map((i)=>K[i]);function Z(i){let r=i.distr==3?(u)=>zt(u>0?u:i.clamp(n,u,i.min,i.max,i.key)):i.distr==4?(u)=>$i(u,i.asinh):i.distr==100?(u)=>i.fwd(u):(u)=>u;return(u)=>{let a=r(u),{_min:p,_max:v}=i,S=v-p;return(a-p)/S}}function I(i){let r=k[i];if(r==null){let u=(e.scales||vn)[i]||vn;if(u.from!=null){I(u.from);let a=Pe({},k[u.from],u,{key:i});a.valToPct=Z(a),k[i]=a}else{r=k[i]=Pe({},i==N?Os:Ac,u),r.key=i;let a=r.time,p=r.range,v=Zt(p);if(i!=N||o==2&&!a){if(v&&(p[0]==null||p[1]==null))p={min:p[0]==null?Or:{mode:1,hard:p[0],soft:p[0]},max:p[1]==null?Or:{mode:1,hard:p[1],soft:p[1]}},v=!1;if(!v&&Xn(p)){let S=p;p=(b,T,D)=>T==null?Kl:qn(T,D,S)}}r.range=ee(p||(a?Ic:i==N?r.distr==3?Gc:r.distr==4?jc:$s:r.distr==3?Ys:r.distr==4?qs:Uc)),r.auto=ee(v?!1:r.auto),r.clamp=ee(r.clamp||Mc),r._min=r._max=null,r.valToPct=Z(r)}}}if(I("x"),I("y"),o==1)w.forEach((i)=>{I(i.scale)});P.forEach((i)=>{I(i.scale)});for(let i in e.scales)I(i);let E=k[N],G=E.distr,L,B;if(E.ori==0)rt(h,lu),L=s,B=f;else rt(h,nu),L=f,B=s;let W={};for(let i in k){let r=k[i];if(r.min!=null||r.max!=null)W[i]={min:r.min,max:r.max},r.min=r.max=null}let te=e.tzDate||((i)=>new Date(He(i/C))),z=e.fmtDate||ao,Ze=C==1?ec(te):nc(te),we=Yr(te,$r(C==1?Xu:lc,z)),ne=Kr(te,qr(oc,z)),ce=[],Q=n.legend=Pe({},fc,e.legend),R=n.cursor=Pe({},hc,{drag:{y:o==2}},e.cursor),De=Q.show,Be=R.show,Se=Q.markers;Q.idxs=ce,Se.width=ee(Se.width),Se.dash=ee(Se.dash),Se.stroke=ee(Se.stroke),Se.fill=ee(Se.fill);let fe,gt,et,xe=[],Tt=[],Ht,ut=!1,It={};if(Q.live){let i=w[1]?w[1].values:null;ut=i!=null,Ht=ut?i(n,1,0):{_:0};for(let r in Ht)It[r]="--"}if(De)if(fe=kt("table",pu,h),et=kt("tbody",null,fe),Q.mount(n,fe),ut){gt=kt("thead",null,fe,et);let i=kt("tr",null,gt);kt("th",null,i);for(var wl in Ht)kt("th",Pr,i).textContent=wl}else rt(fe,du),Q.live&&rt(fe,hu);let Sl={show:!0},tn={show:!1};function wn(i,r){if(r==0&&(ut||!Q.live||o==2))return Kl;let u=[],a=kt("tr",mu,et,et.childNodes[r]);if(rt(a,i.class),!i.show)rt(a,ml);let p=kt("th",null,a);if(Se.show){let b=dt(gu,p);if(r>0){let T=Se.width(n,r);if(T)b.style.border=T+"px "+Se.dash(n,r)+" "+Se.stroke(n,r);b.style.background=Se.fill(n,r)}}let v=dt(Pr,p);if(i.label instanceof HTMLElement)v.appendChild(i.label);else v.textContent=i.label;if(r>0){if(!Se.show)v.style.color=i.width>0?Se.stroke(n,r):Se.fill(n,r);if($e("click",p,(b)=>{if(R._lock)return;il(b);let T=w.indexOf(i);if((b.ctrlKey||b.metaKey)!=Q.isolate){let D=w.some((H,O)=>O>0&&O!=T&&H.show);w.forEach((H,O)=>{O>0&&At(O,D?O==T?Sl:tn:Sl,!0,Ae.setSeries)})}else At(T,{show:!i.show},!0,Ae.setSeries)},!1),Tl)$e("mouseenter",p,(b)=>{if(R._lock)return;il(b),At(w.indexOf(i),Rl,!0,Ae.setSeries)},!1)}for(var S in Ht){let b=kt("td",vu,a);b.textContent="--",u.push(b)}return[a,u]}let Xt=new Map;function $e(i,r,u,a=!0){let p=Xt.get(r)||{},v=R.bind[i](n,r,u,a);if(v)gl(i,r,p[i]=v),Xt.set(r,p)}function kl(i,r,u){let a=Xt.get(r)||{};for(let p in a)if(i==null||p==i)Xi(p,r,a[p]),delete a[p];if(i==null)Xt.delete(r)}let Ft=0,el=0,J=0,F=0,he=0,Ce=0,bl=he,tl=Ce,Et=J,ll=F,tt=0,ct=0,Qe=0,vt=0;n.bbox={};let ii=!1,Sn=!1,xl=!1,nl=!1,kn=!1,at=!1;function oi(i,r,u){if(u||(i!=n.width||r!=n.height))yo(i,r);Dl(!1),xl=!0,Sn=!0,Cl()}function yo(i,r){n.width=Ft=J=i,n.height=el=F=r,he=Ce=0,Qs(),Xs();let u=n.bbox;tt=u.left=hl(he*se,0.5),ct=u.top=hl(Ce*se,0.5),Qe=u.width=hl(J*se,0.5),vt=u.height=hl(F*se,0.5)}let Ks=3;function Js(){let i=!1,r=0;while(!i){r++;let u=uf(r),a=cf(r);if(i=r==Ks||u&&a,!i)yo(n.width,n.height),Sn=!0}}function Zs({width:i,height:r}){oi(i,r)}n.setSize=Zs;function Qs(){let i=!1,r=!1,u=!1,a=!1;P.forEach((p,v)=>{if(p.show&&p._show){let{side:S,_size:b}=p,T=S%2,D=p.label!=null?p.labelSize:0,H=b+D;if(H>0)if(T)if(J-=H,S==3)he+=H,a=!0;else u=!0;else if(F-=H,S==0)Ce+=H,i=!0;else r=!0}}),ol[0]=i,ol[1]=u,ol[2]=r,ol[3]=a,J-=Ut[1]+Ut[3],he+=Ut[3],F-=Ut[2]+Ut[0],Ce+=Ut[0]}function Xs(){let i=he+J,r=Ce+F,u=he,a=Ce;function p(v,S){switch(v){case 1:return i+=S,i-S;case 2:return r+=S,r-S;case 3:return u-=S,u+S;case 0:return a-=S,a+S}}P.forEach((v,S)=>{if(v.show&&v._show){let b=v.side;if(v._pos=p(b,v._size),v.label!=null)v._lpos=p(b,v.labelSize)}})}if(R.dataIdx==null){let i=R.hover,r=i.skip=new Set(i.skip??[]);r.add(void 0);let u=i.prox=ee(i.prox),a=i.bias??=0;R.dataIdx=(p,v,S,b)=>{if(v==0)return S;let T=S,D=u(p,v,S,b)??_e,H=D>=0&&D<_e,O=E.ori==0?J:F,Y=R.left,re=t[0],ie=t[v];if(r.has(ie[S])){T=null;let X=null,j=null,V;if(a==0||a==-1){V=S;while(X==null&&V-- >0)if(!r.has(ie[V]))X=V}if(a==0||a==1){V=S;while(j==null&&V++<ie.length)if(!r.has(ie[V]))j=V}if(X!=null||j!=null)if(H){let ge=X==null?-1/0:L(re[X],E,O,0),Ee=j==null?1/0:L(re[j],E,O,0),We=Y-ge,ae=Ee-Y;if(We<=ae){if(We<=D)T=X}else if(ae<=D)T=j}else T=j==null?X:X==null?j:S-X<=j-S?X:j}else if(H){if(Fe(Y-L(re[S],E,O,0))>D)T=null}return T}}let il=(i)=>{R.event=i};R.idxs=ce,R._lock=!1;let Ge=R.points;Ge.show=ee(Ge.show),Ge.size=ee(Ge.size),Ge.stroke=ee(Ge.stroke),Ge.width=ee(Ge.width),Ge.fill=ee(Ge.fill);let Mt=n.focus=Pe({},e.focus||{alpha:0.3},R.focus),Tl=Mt.prox>=0,El=Tl&&Ge.one,_t=[],Ml=[],Al=[];function wo(i,r){let u=Ge.show(n,r);if(u instanceof HTMLElement)return rt(u,_u),rt(u,i.class),Lt(u,-10,-10,J,F),x.insertBefore(u,_t[r]),u}function So(i,r){if(o==1||r>0){let u=o==1&&k[i.scale].time,a=i.value;i.value=u?Ur(a)?Kr(te,qr(a,z)):a||ne:a||xc,i.label=i.label||(u?mc:dc)}if(El||r>0){i.width=i.width==null?1:i.width,i.paths=i.paths||Vc||Au,i.fillTo=ee(i.fillTo||Pc),i.pxAlign=+oe(i.pxAlign,A),i.pxRound=is(i.pxAlign),i.stroke=ee(i.stroke||null),i.fill=ee(i.fill||null),i._stroke=i._fill=i._paths=i._focus=null;let u=Tc(Je(1,i.width),1),a=i.points=Pe({},{size:u,width:Je(1,u*0.2),stroke:i.stroke,space:u*2,paths:zc,_stroke:null,_fill:null},i.points);a.show=ee(a.show),a.filter=ee(a.filter),a.fill=ee(a.fill),a.stroke=ee(a.stroke),a.paths=ee(a.paths),a.pxAlign=i.pxAlign}if(De){let u=wn(i,r);xe.splice(r,0,u[0]),Tt.splice(r,0,u[1]),Q.values.push(null)}if(Be){ce.splice(r,0,null);let u=null;if(El){if(r==0)u=wo(i,r)}else if(r>0)u=wo(i,r);_t.splice(r,0,u),Ml.splice(r,0,0),Al.splice(r,0,0)}ze("addSeries",r)}function ef(i,r){r=r==null?w.length:r,i=o==1?oo(i,r,Zr,ls):oo(i,r,{},ts),w.splice(r,0,i),So(w[r],r)}n.addSeries=ef;function tf(i){if(w.splice(i,1),De){Q.values.splice(i,1),Tt.splice(i,1);let r=xe.splice(i,1)[0];kl(null,r.firstChild),r.remove()}if(Be)ce.splice(i,1),_t.splice(i,1)[0].remove(),Ml.splice(i,1),Al.splice(i,1);ze("delSeries",i)}n.delSeries=tf;let ol=[!1,!1,!1,!1];function lf(i,r){if(i._show=i.show,i.show){let u=i.side%2,a=k[i.scale];if(a==null)i.scale=u?w[1].scale:N,a=k[i.scale];let p=a.time;if(i.size=ee(i.size),i.space=ee(i.space),i.rotate=ee(i.rotate),Zt(i.incrs))i.incrs.forEach((S)=>{!Qt.has(S)&&Qt.set(S,gs(S))});i.incrs=ee(i.incrs||(a.distr==2?Ju:p?C==1?Qu:tc:dl)),i.splits=ee(i.splits||(p&&a.distr==1?Ze:a.distr==3?to:a.distr==4?yc:vc)),i.stroke=ee(i.stroke),i.grid.stroke=ee(i.grid.stroke),i.ticks.stroke=ee(i.ticks.stroke),i.border.stroke=ee(i.border.stroke);let v=i.values;if(i.values=Zt(v)&&!Zt(v[0])?ee(v):p?Zt(v)?Yr(te,$r(v,z)):Ur(v)?ic(te,v):v||we:v||gc,i.filter=ee(i.filter||(a.distr>=3&&a.log==10?kc:a.distr==3&&a.log==2?bc:ds)),i.font=fs(i.font),i.labelFont=fs(i.labelFont),i._size=i.size(n,null,r,0),i._space=i._rotate=i._incrs=i._found=i._splits=i._values=null,i._size>0)ol[r]=!0,i._el=dt(fu,y)}}function ln(i,r,u,a){let[p,v,S,b]=u,T=r%2,D=0;if(T==0&&(b||v))D=r==0&&!p||r==2&&!S?He(Jr.size/3):0;if(T==1&&(p||S))D=r==1&&!v||r==3&&!b?He(Xr.size/2):0;return D}let ko=n.padding=(e.padding||[ln,ln,ln,ln]).map((i)=>ee(oe(i,ln))),Ut=n._padding=ko.map((i,r)=>i(n,r,ol,0)),Ie,Ne=null,Oe=null,bn=o==1?w[0].idxs:null,yt=null,nn=!1;function bo(i,r){if(t=i==null?[]:i,n.data=n._data=t,o==2){Ie=0;for(let u=1;u<w.length;u++)Ie+=t[u][0].length}else{if(t.length==0)n.data=n._data=t=[[]];yt=t[0],Ie=yt.length;let u=t;if(G==2){u=t.slice();let a=u[0]=Array(Ie);for(let p=0;p<Ie;p++)a[p]=p}n._data=t=u}if(Dl(!0),ze("setData"),G==2)xl=!0;if(r!==!1){let u=E;if(u.auto(n,nn))ri();else jt(N,u.min,u.max);nl=nl||R.left>=0,at=!0,Cl()}}n.setData=bo;function ri(){nn=!0;let i,r;if(o==1)if(Ie>0){if(Ne=bn[0]=0,Oe=bn[1]=Ie-1,i=t[0][Ne],r=t[0][Oe],G==2)i=Ne,r=Oe;else if(i==r)if(G==3)[i,r]=Zn(i,i,E.log,!1);else if(G==4)[i,r]=so(i,i,E.log,!1);else if(E.time)r=i+He(86400/C);else[i,r]=qn(i,r,fo,!0)}else Ne=bn[0]=i=null,Oe=bn[1]=r=null;jt(N,i,r)}let xn,Pl,si,fi,ui,ci,ai,_i,pi,Xe;function xo(i,r,u,a,p,v){if(i??=Dr,u??=co,a??="butt",p??=Dr,v??="round",i!=xn)g.strokeStyle=xn=i;if(p!=Pl)g.fillStyle=Pl=p;if(r!=si)g.lineWidth=si=r;if(v!=ui)g.lineJoin=ui=v;if(a!=ci)g.lineCap=ci=a;if(u!=fi)g.setLineDash(fi=u)}function To(i,r,u,a){if(r!=Pl)g.fillStyle=Pl=r;if(i!=ai)g.font=ai=i;if(u!=_i)g.textAlign=_i=u;if(a!=pi)g.textBaseline=pi=a}function hi(i,r,u,a,p=0){if(a.length>0&&i.auto(n,nn)&&(r==null||r.min==null)){let v=oe(Ne,0),S=oe(Oe,a.length-1),b=u.min==null?ku(a,v,S,p,i.distr==3):[u.min,u.max];i.min=xt(i.min,u.min=b[0]),i.max=Je(i.max,u.max=b[1])}}let Eo={min:null,max:null};function nf(){for(let a in k){let p=k[a];if(W[a]==null&&(p.min==null||W[N]!=null&&p.auto(n,nn)))W[a]=Eo}for(let a in k){let p=k[a];if(W[a]==null&&p.from!=null&&W[p.from]!=null)W[a]=Eo}if(W[N]!=null)Dl(!0);let i={};for(let a in W){let p=W[a];if(p!=null){let v=i[a]=Jl(k[a],Cu);if(p.min!=null)Pe(v,p);else if(a!=N||o==2)if(Ie==0&&v.from==null){let S=v.range(n,null,null,a);v.min=S[0],v.max=S[1]}else v.min=_e,v.max=-_e}}if(Ie>0){w.forEach((a,p)=>{if(o==1){let v=a.scale,S=W[v];if(S==null)return;let b=i[v];if(p==0){let T=b.range(n,b.min,b.max,v);if(b.min=T[0],b.max=T[1],Ne=bt(b.min,t[0]),Oe=bt(b.max,t[0]),Oe-Ne>1){if(t[0][Ne]<b.min)Ne++;if(t[0][Oe]>b.max)Oe--}a.min=yt[Ne],a.max=yt[Oe]}else if(a.show&&a.auto)hi(b,S,a,t[p],a.sorted);a.idxs[0]=Ne,a.idxs[1]=Oe}else if(p>0){if(a.show&&a.auto){let[v,S]=a.facets,b=v.scale,T=S.scale,[D,H]=t[p],O=i[b],Y=i[T];O!=null&&hi(O,W[b],v,D,v.sorted),Y!=null&&hi(Y,W[T],S,H,S.sorted),a.min=S.min,a.max=S.max}}});for(let a in i){let p=i[a],v=W[a];if(p.from==null&&(v==null||v.min==null)){let S=p.range(n,p.min==_e?null:p.min,p.max==-_e?null:p.max,a);p.min=S[0],p.max=S[1]}}}for(let a in i){let p=i[a];if(p.from!=null){let v=i[p.from];if(v.min==null)p.min=p.max=null;else{let S=p.range(n,v.min,v.max,a);p.min=S[0],p.max=S[1]}}}let r={},u=!1;for(let a in i){let p=i[a],v=k[a];if(v.min!=p.min||v.max!=p.max){v.min=p.min,v.max=p.max;let S=v.distr;v._min=S==3?zt(v.min):S==4?$i(v.min,v.asinh):S==100?v.fwd(v.min):v.min,v._max=S==3?zt(v.max):S==4?$i(v.max,v.asinh):S==100?v.fwd(v.max):v.max,r[a]=u=!0}}if(u){w.forEach((a,p)=>{if(o==2){if(p>0&&r.y)a._paths=null}else if(r[a.scale])a._paths=null});for(let a in r)xl=!0,ze("setScale",a);if(Be&&R.left>=0)nl=at=!0}for(let a in W)W[a]=null}function of(i){let r=eo(Ne-1,0,Ie-1),u=eo(Oe+1,0,Ie-1);while(i[r]==null&&r>0)r--;while(i[u]==null&&u<Ie-1)u++;return[r,u]}function rf(){if(Ie>0){let i=w.some((r)=>r._focus)&&Xe!=Mt.alpha;if(i)g.globalAlpha=Xe=Mt.alpha;if(w.forEach((r,u)=>{if(u>0&&r.show){if(Mo(u,!1),Mo(u,!0),r._paths==null){let a=Xe;if(Xe!=r.alpha)g.globalAlpha=Xe=r.alpha;let p=o==2?[0,t[u][0].length-1]:of(t[u]);if(r._paths=r.paths(n,u,p[0],p[1]),Xe!=a)g.globalAlpha=Xe=a}}}),w.forEach((r,u)=>{if(u>0&&r.show){let a=Xe;if(Xe!=r.alpha)g.globalAlpha=Xe=r.alpha;r._paths!=null&&Ao(u,!1);{let p=r._paths!=null?r._paths.gaps:null,v=r.points.show(n,u,Ne,Oe,p),S=r.points.filter(n,u,v,p);if(v||S)r.points._paths=r.points.paths(n,u,Ne,Oe,S),Ao(u,!0)}if(Xe!=a)g.globalAlpha=Xe=a;ze("drawSeries",u)}}),i)g.globalAlpha=Xe=1}}function Mo(i,r){let u=r?w[i].points:w[i];u._stroke=u.stroke(n,i),u._fill=u.fill(n,i)}function Ao(i,r){let u=r?w[i].points:w[i],{stroke:a,fill:p,clip:v,flags:S,_stroke:b=u._stroke,_fill:T=u._fill,_width:D=u.width}=u._paths;D=pe(D*se,3);let H=null,O=D%2/2;if(r&&T==null)T=D>0?"#fff":b;let Y=u.pxAlign==1&&O>0;if(Y&&g.translate(O,O),!r){let re=tt-D/2,ie=ct-D/2,X=Qe+D,j=vt+D;H=new Path2D,H.rect(re,ie,X,j)}if(r)di(b,D,u.dash,u.cap,T,a,p,S,v);else sf(i,b,D,u.dash,u.cap,T,a,p,S,H,v);Y&&g.translate(-O,-O)}function sf(i,r,u,a,p,v,S,b,T,D,H){let O=!1;if(T!=0&&q.forEach((Y,re)=>{if(Y.series[0]==i){let ie=w[Y.series[1]],X=t[Y.series[1]],j=(ie._paths||vn).band;if(Zt(j))j=Y.dir==1?j[0]:j[1];let V,ge=null;if(ie.show&&j&&xu(X,Ne,Oe))ge=Y.fill(n,re)||v,V=ie._paths.clip;else j=null;di(r,u,a,p,ge,S,b,T,D,H,V,j),O=!0}}),!O)di(r,u,a,p,v,S,b,T,D,H)}let Po=Zl|no;function di(i,r,u,a,p,v,S,b,T,D,H,O){if(xo(i,r,u,a,p),T||D||O)g.save(),T&&g.clip(T),D&&g.clip(D);if(O){if((b&Po)==Po)g.clip(O),H&&g.clip(H),En(p,S),Tn(i,v,r);else if(b&no)En(p,S),g.clip(O),Tn(i,v,r);else if(b&Zl)g.save(),g.clip(O),H&&g.clip(H),En(p,S),g.restore(),Tn(i,v,r)}else En(p,S),Tn(i,v,r);if(T||D||O)g.restore()}function Tn(i,r,u){if(u>0)if(r instanceof Map)r.forEach((a,p)=>{g.strokeStyle=xn=p,g.stroke(a)});else r!=null&&i&&g.stroke(r)}function En(i,r){if(r instanceof Map)r.forEach((u,a)=>{g.fillStyle=Pl=a,g.fill(u)});else r!=null&&i&&g.fill(r)}function ff(i,r,u,a){let p=P[i],v;if(a<=0)v=[0,0];else{let S=p._space=p.space(n,i,r,u,a),b=p._incrs=p.incrs(n,i,r,u,a,S);v=Bc(r,u,b,a,S)}return p._found=v}function mi(i,r,u,a,p,v,S,b,T,D){let H=S%2/2;A==1&&g.translate(H,H),xo(b,S,T,D,b),g.beginPath();let O,Y,re,ie,X=p+(a==0||a==3?-v:v);if(u==0)Y=p,ie=X;else O=p,re=X;for(let j=0;j<i.length;j++)if(r[j]!=null){if(u==0)O=re=i[j];else Y=ie=i[j];g.moveTo(O,Y),g.lineTo(re,ie)}g.stroke(),A==1&&g.translate(-H,-H)}function uf(i){let r=!0;return P.forEach((u,a)=>{if(!u.show)return;let p=k[u.scale];if(p.min==null){if(u._show)r=!1,u._show=!1,Dl(!1);return}else if(!u._show)r=!1,u._show=!0,Dl(!1);let v=u.side,S=v%2,{min:b,max:T}=p,[D,H]=ff(a,b,T,S==0?J:F);if(H==0)return;let O=p.distr==2,Y=u._splits=u.splits(n,a,b,T,D,H,O),re=p.distr==2?Y.map((V)=>yt[V]):Y,ie=p.distr==2?yt[Y[1]]-yt[Y[0]]:D,X=u._values=u.values(n,u.filter(n,re,a,H,ie),a,H,ie);u._rotate=v==2?u.rotate(n,X,a,H):0;let j=u._size;if(u._size=mt(u.size(n,X,a,i)),j!=null&&u._size!=j)r=!1}),r}function cf(i){let r=!0;return ko.forEach((u,a)=>{let p=u(n,a,ol,i);if(p!=Ut[a])r=!1;Ut[a]=p}),r}function af(){for(let i=0;i<P.length;i++){let r=P[i];if(!r.show||!r._show)continue;let u=r.side,a=u%2,p,v,S=r.stroke(n,i),b=u==0||u==3?-1:1,[T,D]=r._found;if(r.label!=null){let qe=r.labelGap*b,it=He((r._lpos+qe)*se);if(To(r.labelFont[0],S,"center",u==2?"top":"bottom"),g.save(),a==1)p=v=0,g.translate(it,He(ct+vt/2)),g.rotate((u==3?-Yn:Yn)/2);else p=He(tt+Qe/2),v=it;let fl=ps(r.label)?r.label(n,i,T,D):r.label;g.fillText(fl,p,v),g.restore()}if(D==0)continue;let H=k[r.scale],O=a==0?Qe:vt,Y=a==0?tt:ct,re=r._splits,ie=H.distr==2?re.map((qe)=>yt[qe]):re,X=H.distr==2?yt[re[1]]-yt[re[0]]:T,{ticks:j,border:V}=r,ge=j.show?j.size:0,Ee=He(ge*se),We=He((r.alignTo==2?r._size-ge-r.gap:r.gap)*se),ae=r._rotate*-Yn/180,Me=M(r._pos*se),lt=(Ee+We)*b,Ye=Me+lt;v=a==0?Ye:0,p=a==1?Ye:0;let pt=r.font[0],wt=r.align==1?"left":r.align==2?"right":ae>0?"left":ae<0?"right":a==0?"center":u==3?"right":"left",Dt=ae||a==1?"middle":u==2?"top":"bottom";To(pt,S,wt,Dt);let nt=r.font[1]*r.lineGap,ht=re.map((qe)=>M(c(qe,H,O,Y))),St=r._values;for(let qe=0;qe<St.length;qe++){let it=St[qe];if(it!=null){if(a==0)p=ht[qe];else v=ht[qe];it=""+it;let fl=it.indexOf(\`
-\`)==-1?[it]:it.split(/\\n/gm);for(let Ke=0;Ke<fl.length;Ke++){let qo=fl[Ke];if(ae)g.save(),g.translate(p,v+Ke*nt),g.rotate(ae),g.fillText(qo,0,0),g.restore();else g.fillText(qo,p,v+Ke*nt)}}}if(j.show)mi(ht,j.filter(n,ie,i,D,X),a,u,Me,Ee,pe(j.width*se,3),j.stroke(n,i),j.dash,j.cap);let Ct=r.grid;if(Ct.show)mi(ht,Ct.filter(n,ie,i,D,X),a,a==0?2:1,a==0?ct:tt,a==0?vt:Qe,pe(Ct.width*se,3),Ct.stroke(n,i),Ct.dash,Ct.cap);if(V.show)mi([Me],[1],a==0?1:0,a==0?1:2,a==1?ct:tt,a==1?vt:Qe,pe(V.width*se,3),V.stroke(n,i),V.dash,V.cap)}ze("drawAxes")}function Dl(i){w.forEach((r,u)=>{if(u>0){if(r._paths=null,i)if(o==1)r.min=null,r.max=null;else r.facets.forEach((a)=>{a.min=null,a.max=null})}})}let Mn=!1,gi=!1,on=[];function _f(){gi=!1;for(let i=0;i<on.length;i++)ze(...on[i]);on.length=0}function Cl(){if(!Mn)Vu(Do),Mn=!0}function pf(i,r=!1){if(Mn=!0,gi=r,i(n),Do(),r&&on.length>0)queueMicrotask(_f)}n.batch=pf;function Do(){if(ii)nf(),ii=!1;if(xl)Js(),xl=!1;if(Sn){if(ye(m,"left",he),ye(m,"top",Ce),ye(m,"width",J),ye(m,"height",F),ye(x,"left",he),ye(x,"top",Ce),ye(x,"width",J),ye(x,"height",F),ye(y,"width",Ft),ye(y,"height",el),d.width=He(Ft*se),d.height=He(el*se),P.forEach(({_el:i,_show:r,_size:u,_pos:a,side:p})=>{if(i!=null)if(r){let v=p===3||p===0?u:0,S=p%2==1;ye(i,S?"left":"top",a-v),ye(i,S?"width":"height",u),ye(i,S?"top":"left",S?Ce:he),ye(i,S?"height":"width",S?F:J),Qi(i,ml)}else rt(i,ml)}),xn=Pl=si=ui=ci=ai=_i=pi=fi=null,Xe=1,fn(!0),he!=bl||Ce!=tl||J!=Et||F!=ll){Dl(!1);let i=J/Et,r=F/ll;if(Be&&!nl&&R.left>=0){R.left*=i,R.top*=r,Ll&&Lt(Ll,He(R.left),0,J,F),Hl&&Lt(Hl,0,He(R.top),J,F);for(let u=0;u<_t.length;u++){let a=_t[u];if(a!=null)Ml[u]*=i,Al[u]*=r,Lt(a,mt(Ml[u]),mt(Al[u]),J,F)}}if(me.show&&!kn&&me.left>=0&&me.width>0){me.left*=i,me.width*=i,me.top*=r,me.height*=r;for(let u in bi)ye(Ol,u,me[u])}bl=he,tl=Ce,Et=J,ll=F}ze("setSize"),Sn=!1}if(Ft>0&&el>0)g.clearRect(0,0,d.width,d.height),ze("drawClear"),U.forEach((i)=>i()),ze("draw");if(me.show&&kn)An(me),kn=!1;if(Be&&nl)sl(null,!0,!1),nl=!1;if(Q.show&&Q.live&&at)Si(),at=!1;if(!_)_=!0,n.status=1,ze("ready");nn=!1,Mn=!1}n.redraw=(i,r)=>{if(xl=r||!1,i!==!1)jt(N,E.min,E.max);else Cl()};function vi(i,r){let u=k[i];if(u.from==null){if(Ie==0){let a=u.range(n,r.min,r.max,i);r.min=a[0],r.max=a[1]}if(r.min>r.max){let a=r.min;r.min=r.max,r.max=a}if(Ie>1&&r.min!=null&&r.max!=null&&r.max-r.min<0.0000000000000001)return;if(i==N){if(u.distr==2&&Ie>0){if(r.min=bt(r.min,t[0]),r.max=bt(r.max,t[0]),r.min==r.max)r.max++}}W[i]=r,ii=!0,Cl()}}n.setScale=vi;let yi,wi,Ll,Hl,Co,Lo,Fl,Nl,Ho,Fo,de,ke,Gt=!1,Ue=R.drag,{x:Re,y:Ve}=Ue;if(Be){if(R.x)yi=dt(cu,x);if(R.y)wi=dt(au,x);if(E.ori==0)Ll=yi,Hl=wi;else Ll=wi,Hl=yi;de=R.left,ke=R.top}let me=n.select=Pe({show:!0,over:!0,left:0,width:0,top:0,height:0},e.select),Ol=me.show?dt(uu,me.over?x:m):null;function An(i,r){if(me.show){for(let u in i)if(me[u]=i[u],u in bi)ye(Ol,u,i[u]);r!==!1&&ze("setSelect")}}n.setSelect=An;function hf(i){if(w[i].show)De&&Qi(xe[i],ml);else if(De&&rt(xe[i],ml),Be){let u=El?_t[0]:_t[i];u!=null&&Lt(u,-10,-10,J,F)}}function jt(i,r,u){vi(i,{min:r,max:u})}function At(i,r,u,a){if(r.focus!=null)yf(i);if(r.show!=null)w.forEach((p,v)=>{if(v>0&&(i==v||i==null)){if(p.show=r.show,hf(v),o==2)jt(p.facets[0].scale,null,null),jt(p.facets[1].scale,null,null);else jt(p.scale,null,null);Cl()}});u!==!1&&ze("setSeries",i,r),a&&un("setSeries",n,i,r)}n.setSeries=At;function df(i,r){Pe(q[i],r)}function mf(i,r){i.fill=ee(i.fill||null),i.dir=oe(i.dir,-1),r=r==null?q.length:r,q.splice(r,0,i)}function gf(i){if(i==null)q.length=0;else q.splice(i,1)}n.addBand=mf,n.setBand=df,n.delBand=gf;function vf(i,r){if(w[i].alpha=r,Be&&_t[i]!=null)_t[i].style.opacity=r;if(De&&xe[i])xe[i].style.opacity=r}let Nt,Bt,rl,Rl={focus:!0};function yf(i){if(i!=rl){let r=i==null,u=Mt.alpha!=1;w.forEach((a,p)=>{if(o==1||p>0){let v=r||p==0||p==i;a._focus=r?null:v,u&&vf(p,v?1:Mt.alpha)}}),rl=i,u&&Cl()}}if(De&&Tl)$e("mouseleave",fe,(i)=>{if(R._lock)return;if(il(i),rl!=null)At(null,Rl,!0,Ae.setSeries)});function Pt(i,r,u){let a=k[r];if(u)i=i/se-(a.ori==1?Ce:he);let p=J;if(a.ori==1)p=F,i=p-i;if(a.dir==-1)i=p-i;let{_min:v,_max:S}=a,b=i/p,T=v+(S-v)*b,D=a.distr;return D==3?ql(10,T):D==4?Eu(T,a.asinh):D==100?a.bwd(T):T}function wf(i,r){let u=Pt(i,N,r);return bt(u,t[0],Ne,Oe)}n.valToIdx=(i)=>bt(i,t[0]),n.posToIdx=wf,n.posToVal=Pt,n.valToPos=(i,r,u)=>k[r].ori==0?s(i,k[r],u?Qe:J,u?tt:0):f(i,k[r],u?vt:F,u?ct:0),n.setCursor=(i,r,u)=>{de=i.left,ke=i.top,sl(null,r,u)};function No(i,r){ye(Ol,"left",me.left=i),ye(Ol,"width",me.width=r)}function Oo(i,r){ye(Ol,"top",me.top=i),ye(Ol,"height",me.height=r)}let rn=E.ori==0?No:Oo,sn=E.ori==1?No:Oo;function Sf(){if(De&&Q.live)for(let i=o==2?1:0;i<w.length;i++){if(i==0&&ut)continue;let r=Q.values[i],u=0;for(let a in r)Tt[i][u++].firstChild.nodeValue=r[a]}}function Si(i,r){if(i!=null){if(i.idxs)i.idxs.forEach((u,a)=>{ce[a]=u});else if(!Du(i.idx))ce.fill(i.idx);Q.idx=ce[0]}if(De&&Q.live){for(let u=0;u<w.length;u++)if(u>0||o==1&&!ut)kf(u,ce[u]);Sf()}at=!1,r!==!1&&ze("setLegend")}n.setLegend=Si;function kf(i,r){let u=w[i],a=i==0&&G==2?yt:t[i],p;if(ut)p=u.values(n,i,r)??It;else p=u.value(n,r==null?null:a[r],i,r),p=p==null?It:{_:p};Q.values[i]=p}function sl(i,r,u){if(Ho=de,Fo=ke,[de,ke]=R.move(n,de,ke),R.left=de,R.top=ke,Be)Ll&&Lt(Ll,He(de),0,J,F),Hl&&Lt(Hl,0,He(ke),J,F);let a,p=Ne>Oe;Nt=_e,Bt=null;let v=E.ori==0?J:F,S=E.ori==1?J:F;if(de<0||Ie==0||p){a=R.idx=null;for(let b=0;b<w.length;b++){let T=_t[b];T!=null&&Lt(T,-10,-10,J,F)}if(Tl)At(null,Rl,!0,i==null&&Ae.setSeries);if(Q.live)ce.fill(a),at=!0}else{let b,T,D;if(o==1)b=E.ori==0?de:ke,T=Pt(b,N),a=R.idx=bt(T,t[0],Ne,Oe),D=L(t[0][a],E,v,0);let H=-10,O=-10,Y=0,re=0,ie=!0,X="",j="";for(let V=o==2?1:0;V<w.length;V++){let ge=w[V],Ee=ce[V],We=Ee==null?null:o==1?t[V][Ee]:t[V][1][Ee],ae=R.dataIdx(n,V,a,T),Me=ae==null?null:o==1?t[V][ae]:t[V][1][ae];if(at=at||Me!=We||ae!=Ee,ce[V]=ae,V>0&&ge.show){let lt=ae==null?-10:ae==a?D:L(o==1?t[0][ae]:t[V][0][ae],E,v,0),Ye=Me==null?-10:B(Me,o==1?k[ge.scale]:k[ge.facets[1].scale],S,0);if(Tl&&Me!=null){let pt=E.ori==1?de:ke,wt=Fe(Mt.dist(n,V,ae,Ye,pt));if(wt<Nt){let Dt=Mt.bias;if(Dt!=0){let nt=Pt(pt,ge.scale),ht=Me>=0?1:-1,St=nt>=0?1:-1;if(St==ht&&(St==1?Dt==1?Me>=nt:Me<=nt:Dt==1?Me<=nt:Me>=nt))Nt=wt,Bt=V}else Nt=wt,Bt=V}}if(at||El){let pt,wt;if(E.ori==0)pt=lt,wt=Ye;else pt=Ye,wt=lt;let Dt,nt,ht,St,Ct,qe,it=!0,fl=Ge.bbox;if(fl!=null){it=!1;let Ke=fl(n,V);ht=Ke.left,St=Ke.top,Dt=Ke.width,nt=Ke.height}else ht=pt,St=wt,Dt=nt=Ge.size(n,V);if(qe=Ge.fill(n,V),Ct=Ge.stroke(n,V),El){if(V==Bt&&Nt<=Mt.prox)H=ht,O=St,Y=Dt,re=nt,ie=it,X=qe,j=Ct}else{let Ke=_t[V];if(Ke!=null)Ml[V]=ht,Al[V]=St,Nr(Ke,Dt,nt,it),Hr(Ke,qe,Ct),Lt(Ke,mt(ht),mt(St),J,F)}}}}if(El){let V=Mt.prox,ge=rl==null?Nt<=V:Nt>V||Bt!=rl;if(at||ge){let Ee=_t[0];if(Ee!=null)Ml[0]=H,Al[0]=O,Nr(Ee,Y,re,ie),Hr(Ee,X,j),Lt(Ee,mt(H),mt(O),J,F)}}}if(me.show&&Gt)if(i!=null){let[b,T]=Ae.scales,[D,H]=Ae.match,[O,Y]=i.cursor.sync.scales,re=i.cursor.drag;if(Re=re._x,Ve=re._y,Re||Ve){let{left:ie,top:X,width:j,height:V}=i.select,ge=i.scales[O].ori,Ee=i.posToVal,We,ae,Me,lt,Ye,pt=b!=null&&D(b,O),wt=T!=null&&H(T,Y);if(pt&&Re){if(ge==0)We=ie,ae=j;else We=X,ae=V;Me=k[b],lt=L(Ee(We,O),Me,v,0),Ye=L(Ee(We+ae,O),Me,v,0),rn(xt(lt,Ye),Fe(Ye-lt))}else rn(0,v);if(wt&&Ve){if(ge==1)We=ie,ae=j;else We=X,ae=V;Me=k[T],lt=B(Ee(We,Y),Me,S,0),Ye=B(Ee(We+ae,Y),Me,S,0),sn(xt(lt,Ye),Fe(Ye-lt))}else sn(0,S)}else xi()}else{let b=Fe(Ho-Co),T=Fe(Fo-Lo);if(E.ori==1){let Y=b;b=T,T=Y}Re=Ue.x&&b>=Ue.dist,Ve=Ue.y&&T>=Ue.dist;let D=Ue.uni;if(D!=null){if(Re&&Ve){if(Re=b>=D,Ve=T>=D,!Re&&!Ve)if(T>b)Ve=!0;else Re=!0}}else if(Ue.x&&Ue.y&&(Re||Ve))Re=Ve=!0;let H,O;if(Re){if(E.ori==0)H=Fl,O=de;else H=Nl,O=ke;if(rn(xt(H,O),Fe(O-H)),!Ve)sn(0,S)}if(Ve){if(E.ori==1)H=Fl,O=de;else H=Nl,O=ke;if(sn(xt(H,O),Fe(O-H)),!Re)rn(0,v)}if(!Re&&!Ve)rn(0,0),sn(0,0)}if(Ue._x=Re,Ue._y=Ve,i==null){if(u){if(Yo!=null){let[b,T]=Ae.scales;Ae.values[0]=b!=null?Pt(E.ori==0?de:ke,b):null,Ae.values[1]=T!=null?Pt(E.ori==1?de:ke,T):null}un("mousemove",n,de,ke,J,F,a)}if(Tl){let b=u&&Ae.setSeries,T=Mt.prox;if(rl==null){if(Nt<=T)At(Bt,Rl,!0,b)}else if(Nt>T)At(null,Rl,!0,b);else if(Bt!=rl)At(Bt,Rl,!0,b)}}if(at)Q.idx=a,Si();r!==!1&&ze("setCursor")}let $t=null;Object.defineProperty(n,"rect",{get(){if($t==null)fn(!1);return $t}});function fn(i=!1){if(i)$t=null;else $t=x.getBoundingClientRect(),ze("syncRect",$t)}function Ro(i,r,u,a,p,v,S){if(R._lock)return;if(Gt&&i!=null&&i.movementX==0&&i.movementY==0)return;if(ki(i,r,u,a,p,v,S,!1,i!=null),i!=null)sl(null,!0,!0);else sl(r,!0,!1)}function ki(i,r,u,a,p,v,S,b,T){if($t==null)fn(!1);if(il(i),i!=null)u=i.clientX-$t.left,a=i.clientY-$t.top;else{if(u<0||a<0){de=-10,ke=-10;return}let[D,H]=Ae.scales,O=r.cursor.sync,[Y,re]=O.values,[ie,X]=O.scales,[j,V]=Ae.match,ge=r.axes[0].side%2==1,Ee=E.ori==0?J:F,We=E.ori==1?J:F,ae=ge?v:p,Me=ge?p:v,lt=ge?a:u,Ye=ge?u:a;if(ie!=null)u=j(D,ie)?c(Y,k[D],Ee,0):-10;else u=Ee*(lt/ae);if(X!=null)a=V(H,X)?c(re,k[H],We,0):-10;else a=We*(Ye/Me);if(E.ori==1){let pt=u;u=a,a=pt}}if(T&&(r==null||r.cursor.event.type=="mousemove")){if(u<=1||u>=J-1)u=hl(u,J);if(a<=1||a>=F-1)a=hl(a,F)}if(b)Co=u,Lo=a,[Fl,Nl]=R.move(n,u,a);else de=u,ke=a}let bi={width:0,height:0,left:0,top:0};function xi(){An(bi,!1)}let Vo,zo,Wo,Io;function Uo(i,r,u,a,p,v,S){if(Gt=!0,Re=Ve=Ue._x=Ue._y=!1,ki(i,r,u,a,p,v,S,!0,!1),i!=null)$e("mouseup",Ji,Go,!1),un("mousedown",n,Fl,Nl,J,F,null);let{left:b,top:T,width:D,height:H}=me;Vo=b,zo=T,Wo=D,Io=H}function Go(i,r,u,a,p,v,S){Gt=Ue._x=Ue._y=!1,ki(i,r,u,a,p,v,S,!1,!0);let{left:b,top:T,width:D,height:H}=me,O=D>0||H>0,Y=Vo!=b||zo!=T||Wo!=D||Io!=H;if(O&&Y&&An(me),Ue.setScale&&O&&Y){let re=b,ie=D,X=T,j=H;if(E.ori==1)re=T,ie=H,X=b,j=D;if(Re)jt(N,Pt(re,N),Pt(re+ie,N));if(Ve)for(let V in k){let ge=k[V];if(V!=N&&ge.from==null&&ge.min!=_e)jt(V,Pt(X+j,V),Pt(X,V))}xi()}else if(R.lock)R._lock=!R._lock,sl(r,!0,i!=null);if(i!=null)kl("mouseup",Ji),un("mouseup",n,de,ke,J,F,null)}function bf(i,r,u,a,p,v,S){if(R._lock)return;il(i);let b=Gt;if(Gt){let T=!0,D=!0,H=10,O,Y;if(E.ori==0)O=Re,Y=Ve;else O=Ve,Y=Re;if(O&&Y)T=de<=H||de>=J-H,D=ke<=H||ke>=F-H;if(O&&T)de=de<Fl?0:J;if(Y&&D)ke=ke<Nl?0:F;sl(null,!0,!0),Gt=!1}if(de=-10,ke=-10,ce.fill(null),sl(null,!0,!0),b)Gt=b}function jo(i,r,u,a,p,v,S){if(R._lock)return;if(il(i),ri(),xi(),i!=null)un("dblclick",n,de,ke,J,F,null)}function Bo(){P.forEach($c),oi(n.width,n.height,!0)}gl("dppxchange",Yl,Bo);let Vl={};if(Vl.mousedown=Uo,Vl.mousemove=Ro,Vl.mouseup=Go,Vl.dblclick=jo,Vl.setSeries=(i,r,u,a)=>{let p=Ae.match[2];u=p(n,r,u),u!=-1&&At(u,a,!0,!1)},Be)$e("mousedown",x,Uo),$e("mousemove",x,Ro),$e("mouseenter",x,(i)=>{il(i),fn(!1)}),$e("mouseleave",x,bf),$e("dblclick",x,jo),io.add(n),n.syncRect=fn;let Pn=n.hooks=e.hooks||{};function ze(i,r,u){if(gi)on.push([i,r,u]);else if(i in Pn)Pn[i].forEach((a)=>{a.call(null,n,r,u)})}(e.plugins||[]).forEach((i)=>{for(let r in i.hooks)Pn[r]=(Pn[r]||[]).concat(i.hooks[r])});let $o=(i,r,u)=>u,Ae=Pe({key:null,setSeries:!1,filters:{pub:Wr,sub:Wr},scales:[N,w[1]?w[1].scale:null],match:[Ir,Ir,$o],values:[null,null]},R.sync);if(Ae.match.length==2)Ae.match.push($o);R.sync=Ae;let Yo=Ae.key,Ti=Rs(Yo);function un(i,r,u,a,p,v,S){if(Ae.filters.pub(i,r,u,a,p,v,S))Ti.pub(i,r,u,a,p,v,S)}Ti.sub(n);function xf(i,r,u,a,p,v,S){if(Ae.filters.sub(i,r,u,a,p,v,S))Vl[i](null,r,u,a,p,v,S)}n.pub=xf;function Tf(){Ti.unsub(n),io.delete(n),Xt.clear(),Xi("dppxchange",Yl,Bo),h.remove(),fe?.remove(),ze("destroy")}n.destroy=Tf;function Ei(){if(ze("init",e,t),bo(t||e.data,!1),W[N])vi(N,W[N]);else ri();kn=me.show&&(me.width>0||me.height>0),nl=at=!0,oi(e.width,e.height)}if(w.forEach(So),P.forEach(lf),l)if(l instanceof HTMLElement)l.appendChild(h),Ei();else l(n,Ei);else Ei();return n}je.assign=Pe;je.fmtNum=uo;je.rangeNum=qn;je.rangeLog=Zn;je.rangeAsinh=so;je.orient=yl;je.pxRatio=se;je.join=Ru;je.fmtDate=ao,je.tzDate=qu;je.sync=Rs;{je.addGap=Dc,je.clipGaps=ei;let e=je.paths={points:Gs};e.linear=Bs,e.stepped=Hc,e.bars=Fc,e.spline=Oc}export{zl as Component,Ot as Fragment,Le as Signal,ji as action,Il as batch,Yc as cloneElement,pn as computed,Jc as createContext,er as createElement,Bf as createModel,Zc as createPortal,qc as createRef,je as default,Jt as effect,er as h,Kc as hydrate,Di as isValidElement,Ar as jsx,Ar as jsxs,le as options,Ff as render,Un as signal,Pf as toChildArray,Ul as untracked,ta as useCallback,aa as useComputed,la as useContext,na as useDebugValue,zi as useEffect,ia as useErrorBoundary,oa as useId,ea as useImperativeHandle,Vf as useLayoutEffect,_l as useMemo,pa as useModel,Rf as useReducer,Wi as useRef,qf as useSignal,_a as useSignalEffect,Of as useState};
+  "libraries.js": `var ne,Qo,Li,qt,Mi,Nl,Xo,Ll,er,Oi,Ci,tr,cl=Symbol.for("pv"),Hl={},Fl=[],Lf=/^m(i|n|o|s|text|space)$/,Rl=Array.isArray,Vl=Fl.slice,Yt=Object.assign;function cn(e){e&&e.parentNode&&e.remove()}function nr(e,t,n){var l,o,r,f={},u=arguments.length;for(r in t)r=="key"?l=t[r]:r=="ref"&&typeof e!="function"?o=t[r]:f[r]=t[r];return u>2&&(f.children=u>3?Vl.call(arguments,2):n),an(e,f,l,o,null)}function ta(e,t,n){var l,o,r,f=Yt({},e.props),u=arguments.length;for(r in t)r=="key"?l=t[r]:r=="ref"&&typeof e.type!="function"?o=t[r]:f[r]=t[r];return u>2&&(f.children=u>3?Vl.call(arguments,2):n),an(e.type,f,l!==void 0?l:e.key,o!==void 0?o:e.ref,null)}function an(e,t,n,l,o){var r={type:e,props:t,key:n,ref:l,__k:null,__:null,__b:0,__e:null,__c:null,constructor:cl,__v:o||++Qo,__i:-1,__u:0};return!o&&ne.vnode&&ne.vnode(r),r}function na(){return{current:null}}function Ft(e){return e.children}function zn(e,t){this.props=e,this.context=t,this.__g=0}function Kt(e,t){if(t==null)return e.__&&Kt(e.__,e.__i+1);for(var n;t<e.__k.length;t++)if((n=e.__k[t])&&n.__e)return n.__e;return typeof e.type!="function"||e.props.__P?null:Kt(e)}function Of(e){var t,n=e.__v,l=n.__e,o=[],r=[],f=e.__P;f&&((t=Yt({constructor:cl},n)).__v=n.__v+1,ne.vnode&&ne.vnode(t),Ni(f,t,n,e.__n,f.namespaceURI,32&n.__u?[l]:null,o,l||Kt(n),32&n.__u,r),t.__v=n.__v,t.__.__k[t.__i]=t,fr(o,t,r),n.__=n.__e=null,t.__e!=l&&lr(t))}function lr(e){if((e=e.__)&&e.__c&&!e.props.__P)return e.__e=null,e.__k.some(function(t){return t&&(e.__e=t.__e)}),lr(e)}function Ai(e){(8&e.__g||(e.__g|=8,qt.push(e),Nl++))&&Mi==ne.debounceRendering||((Mi=ne.debounceRendering)||queueMicrotask)(ir)}function ir(){try{for(var e,t=1;qt.length;)qt.length>t&&qt.sort(Xo),e=qt.shift(),t=qt.length,8&e.__g&&Of(e)}finally{(Nl=qt.length)&&(Mi||queueMicrotask)(ir)}}function or(e,t,n,l,o,r,f,u,_,p,d){var g,v,m,k,E,b,M=l.__k||Fl,w=t.length;for(_=Nf(n,t,M,_,w),g=0;g<w;g++)(m=n.__k[g])!=null&&(v=~m.__i&&M[m.__i]||Hl,m.__i=g,b=Ni(e,m,v,o,r,f,u,_,p,d),k=m.__e,(v.ref!=m.ref||8&v.__u)&&(v.ref&&Hi(v.ref,null,m,v),m.ref&&d.push(m.ref,m.__c||k,m)),E=E||k,4&m.__u?(_=rr(m,_,e,!v.__v),v.__e&&(v.__e=null)):typeof m.type=="function"&&b!==void 0?_=b:k&&(_=k.nextSibling),m.__u&=-21);return n.__e=E,_}function Nf(e,t,n,l,o){var r,f,u,_,p,d,g,v,m,k=n.length,E=k,b=0,M=0,w=e.__k=Array(o);for(r=0;r<o;r++)(f=t[r])!=null&&typeof f!="boolean"&&typeof f!="function"?(typeof f!="object"||f.constructor===String?f=w[r]=an(null,f):Rl(f)?f=w[r]=an(Ft,{children:f}):f.constructor===cl&&f.__b?f=w[r]=an(f.type,f.props,f.key,f.ref,f.__v):w[r]=f,_=r+b,f.__=e,f.__b=e.__b+1,u=null,~(p=f.__i=Ff(f,n,_,E))&&(E--,(u=n[p])&&(u.__u|=2)),u&&u.__v?(f.__u|=16,p==_-1?b--:p==_+1?b++:p!=_&&(p>_?b--:b++,M=1)):(~p||(o>k?b--:o<k&&b++),typeof f.type!="function"&&(f.__u|=4))):w[r]=null;if(M){for(d=[],g=[],r=0;r<o;r++)if((f=w[r])&&16&f.__u){for(b=0,v=d.length;b<v;)d[m=b+v>>1]<f.__i?b=m+1:v=m;d[b]=f.__i,g[r]=b+1}for(b=d.length;r--;)g[r]&&(g[r]==b?b--:w[r].__u|=4)}if(E)for(r=0;r<k;r++)!(u=n[r])||2&u.__u||(u.__e==l&&(l=Kt(u)),Fi(u,u));return l}function rr(e,t,n,l){var o,r,f,u;if(typeof e.type=="function"){if(e.props.__P)return t;if(o=e.__k)for(r=0;r<o.length;r++)o[r]&&(o[r].__=e,t=rr(o[r],t,n,!1));return t}for(t&&!t.parentNode&&(t=Kt(e))&&!t.parentNode&&(t=null),f=e.__e,u=t;u&&u.nodeType==8;)u=u.nextSibling;for(f!=u&&(!l&&n.moveBefore&&f.parentNode?n.moveBefore(f,t):n.insertBefore(f,t||null)),t=f;(t=t&&t.nextSibling)&&t.nodeType==8&&!t.data.startsWith("$s"););return t}function Hf(e,t){return t=t||[],e!=null&&typeof e!="boolean"&&(Rl(e)?e.some(function(n){Hf(n,t)}):t.push(e)),t}function Ff(e,t,n,l){var o,{key:r,type:f}=e,u=t[n],_=u&&!(2&u.__u);if(u===null&&r==null||_&&r==u.key&&f==u.type)return n;if(l>(_?1:0)){for(o=n-1;o>=0;o--)if((u=t[o])&&!(2&u.__u)&&r==u.key&&f==u.type)return o;for(o=n+1;o<t.length;o++)if((u=t[o])&&!(2&u.__u)&&r==u.key&&f==u.type)return o}return-1}function Zo(e,t,n){n==null&&(n=""),t[0]=="-"?e.setProperty(t,n):e[t]=n}function Al(e,t,n,l,o){var r,f;if(t=="style")if(typeof n=="string")e.style.cssText=n;else{if(typeof l=="string"&&(e.style.cssText=l=""),l)for(t in l)n&&t in n||Zo(e.style,t);if(n)for(t in n)l&&n[t]==l[t]||Zo(e.style,t,n[t])}else if(t[0]=="o"&&t[1]=="n")typeof n!="function"&&(n=null),typeof l!="function"&&(l=null),(e.__e||(e.__e={}))[t]=n,n&&l||(f=Ci[t]||(Ci[t]=Rf(t)),(e.__a||(e.__a={}))[t]=Oi,r=t!=(t=t.replace(er,"$1")),(t=t.slice(2))[0]<"a"&&(t=t.toLowerCase()),n?e.addEventListener(t,f,r):e.removeEventListener(t,f,r));else{if(o=="http://www.w3.org/2000/svg")t=t.replace(/xlink(H|:h)/,"h").replace(/sName$/,"s");else if(t!="width"&&t!="height"&&t!="href"&&t!="list"&&t!="form"&&t!="tabIndex"&&t!="download"&&t!="rowSpan"&&t!="colSpan"&&t!="role"&&t!="popover"&&t in e)try{return void(e[t]=n==null?"":n)}catch(u){}if(typeof n=="function")return;n==null||n===!1&&t[4]!="-"?e.removeAttribute(t):e.setAttribute(t,t=="popover"&&n==1?"":n)}}function Rf(e){return function(t){var n=this.__e;if(n){if(n=n[e],t[Ll]==null)t[Ll]=Oi++;else if(t[Ll]<this.__a[e])return;return n(ne.event?ne.event(t):t)}}}function Ni(e,t,n,l,o,r,f,u,_,p){var d,g,v,m,k,E,b,M,w,C,x,q,O,Y,A,U,V,P,I=t.type;if(t.constructor!==cl)return null;128&n.__u&&(_=32&n.__u,d=n.__c.__z)&&(t.__u|=_,g=r=[],d.nodeType==8?u=Ol(d,r):r.push(d),u=r[0]||u),(d=ne.__b)&&d(t);e:if(typeof I=="function"){v=f.length;try{if(M=t.props,w=(d=I.prototype)&&d.render,C=(d=I.contextType)&&l[d.__c],x=d?C?C.props.value:d.__:l,(m=n.__c)?(t.__c=m,2&m.__g&&(m.__g|=1)):(w?t.__c=m=new I(M,x):(t.__c=m=new zn(M,x),m.constructor=I,m.render=Wf),C&&C.sub(m),m.state||(m.state={}),m.__n=l,m.__g|=8,m.__h=[],m.__k=[]),w&&(m.__s||(m.__s=m.state),I.getDerivedStateFromProps&&(m.__s==m.state&&(m.__s=Yt({},m.__s)),Yt(m.__s,I.getDerivedStateFromProps(M,m.__s)))),k=m.props,E=m.state,m.__v=t,n.__c){if(M!==k&&w&&!I.getDerivedStateFromProps&&m.componentWillReceiveProps&&m.componentWillReceiveProps(M,x),t.__v==n.__v&&!(8&m.__g)||!(4&m.__g)&&m.shouldComponentUpdate&&m.shouldComponentUpdate(M,m.__s,x)===!1){t.__v!=n.__v&&(m.props=M,m.state=m.__s,m.__g&=-9),t.__e=n.__e,t.__k=n.__k,t.__k.some(function(L){L&&(L.__=t)}),Fl.push.apply(m.__h,m.__k),m.__k=[],m.__h.length&&f.push(m),u=Kt(n);break e}m.componentWillUpdate&&m.componentWillUpdate(M,m.__s,x),w&&m.componentDidUpdate&&m.__h.push(function(){m.componentDidUpdate(k,E,b)})}else w&&!I.getDerivedStateFromProps&&m.componentWillMount&&m.componentWillMount(),w&&m.componentDidMount&&m.__h.push(m.componentDidMount);m.context=x,m.props=M,m.__P=e,m.__g&=-5,q=ne.__r,O=w?25:0;do m.__g&=-9,q&&q(t),d=m.render(m.props,m.state=m.__s,m.context);while(8&m.__g&&++O<25);w&&(Fl.push.apply(m.__h,m.__k),m.__k=[]),m.state=m.__s,m.getChildContext&&(l=Yt({},l,m.getChildContext())),w&&n.__c&&m.getSnapshotBeforeUpdate&&(b=m.getSnapshotBeforeUpdate(k,E)),Y=d&&d.type===Ft&&d.key==null?d.props.children:d,M.__P&&(d=u,o=(e=M.__P).namespaceURI,_=r=null,n.props&&n.props.__P!=e&&(n.__k.some(function(L){L&&Fi(L,L)}),n.__k=null),u=n.__k?Kt(n,0):null),u=or(e,Rl(Y)?Y:[Y],t,n,l,o,r,f,u,_,p),M.__P&&(t.__e=null,u=d),t.__u&=-161,g&&g.some(cn),m.__h.length&&f.push(m),1&m.__g&&(m.__g&=-4)}catch(L){if(f.length=v,t.__v=null,_||r)if(L&&L.then){if(t.__u|=128|_,r){for(~(V=r.indexOf(u||void 0))||(V=r.length);(P=r[V-1])&&P.nodeType==8;)V--;for(;V<r.length;V++)if(P=r[V])if(r[V]=null,A){if(P==U)break}else{if(P.nodeType!=8)break;P.data.startsWith("$s")&&(U=Ol(A=P))}}if(!A){for(;u&&u.nodeType==8&&u.nextSibling;)u=u.nextSibling;A=u}(d=Ol(A=t.__c.__z||(t.__c.__z=A)))?(t.__e=A,u=d):t.__e=u,u=u&&u.nextSibling}else r&&r.some(cn);else t.__e=n.__e;t.__k||(t.__k=n.__k||[]),L&&L.then||sr(t),ne.__e(L,t,n)}}else u=t.__e=Vf(n.__e,t,n,l,o,r,f,_,p,e);return(d=ne.diffed)&&d(t),u}function Ol(e,t){if(e&&e.nodeType==8&&e.data.startsWith("$s"))for(var n=1;e=e.nextSibling;){if(e.nodeType==8){if(e.data.startsWith("$s"))n++;else if(e.data.startsWith("/$s")&&!--n)return e}t&&t.push(e)}}function sr(e){e&&(e.__c&&(e.__c.__g|=4),e.__k&&e.__k.some(sr))}function fr(e,t,n){for(var l=0;l<n.length;)Hi(n[l++],n[l++],n[l++]);ne.__c&&ne.__c(t,e),e.some(function(o){try{e=o.__h,o.__h=[],e.some(function(r){r.call(o)})}catch(r){ne.__e(r,o.__v)}})}function Vf(e,t,n,l,o,r,f,u,_,p){var d,g,v,m,k,E,b,M,w=n.props||Hl,{props:C,type:x}=t;if(x=="svg"?o="http://www.w3.org/2000/svg":x=="math"?o="http://www.w3.org/1998/Math/MathML":o||(o="http://www.w3.org/1999/xhtml"),r){for(d=0;d<r.length;d++)if((k=r[d])&&(x?k.localName==x:k.nodeType==3)){e=k,r[d]=null;break}}if(!e){if(M=p.ownerDocument||document,!x)return M.createTextNode(C);e=M.createElementNS(o,x,C.is?C:p),u&&(ne.__m&&ne.__m(t,r),u=!1),r=null}if(x){if(p=x=="template"&&e.content||e,r=x=="textarea"&&C.defaultValue!=null?null:r&&Vl.call(p.childNodes),!u&&r)for(w={},d=0;d<e.attributes.length;d++)w[(k=e.attributes[d]).name]=k.value;for(d in w)k=w[d],d=="dangerouslySetInnerHTML"?v=k:d=="children"||(d in C)||d=="value"&&("defaultValue"in C)||d=="checked"&&("defaultChecked"in C)||Al(e,d,null,k,o);for(d in C)k=C[d],d=="children"?m=k:d=="dangerouslySetInnerHTML"?g=k:d=="value"?E=k:d=="checked"?b=k:u&&typeof k!="function"||w[d]===k||Al(e,d,k,w[d],o);g?(u||v&&(g.__html==v.__html||g.__html==e.innerHTML)||(e.innerHTML=g.__html),t.__k=[]):(v&&(e.textContent=""),(x=="foreignObject"||o=="http://www.w3.org/1998/Math/MathML"&&Lf.test(x))&&(o="http://www.w3.org/1999/xhtml"),or(p,Rl(m)?m:[m],t,n,l,o,r,f,r?r[0]:n.__k&&Kt(n,0),u,_),r&&r.some(cn)),u&&x!="textarea"||(d="value",x=="progress"&&E==null?e.removeAttribute(d):E==null||E===e[d]&&(x!="progress"||E)||Al(e,d,E,w[d],o),d="checked",b!=null&&b!=e[d]&&Al(e,d,b,w[d],o))}else w===C||u&&e.data==C||(e.data=C);return e}function Hi(e,t,n,l){try{typeof e=="function"?t?t.__x=e(t)||1:l&&(l=l.__c||l.__e)&&(t=l.__x)&&(l.__x=null,typeof t=="function"?t():e(null)):e.current=t}catch(o){ne.__e(o,n)}}function Fi(e,t,n){var l,o,r,f;if(ne.unmount&&ne.unmount(e),!(l=e.ref)||l.current&&l.current!=e.__e||Hi(l,null,t,e),l=e.__c){if(l.componentWillUnmount)try{l.componentWillUnmount()}catch(u){ne.__e(u,t)}l.__P=l.__n=null}if(l=e.__k)for(f=0;f<l.length;f++)l[f]&&Fi(l[f],t,typeof e.type!="function"||n&&!e.props.__P);!n&&(l=e.__c)&&(l=l.__z)&&(o=Ol(l,r=[]))&&(l==e.__e&&r.some(cn),cn(o),cn(l)),n||cn(e.__e),e.__e=e.__c=e.__=null}function Wf(e,t,n){return this.constructor(e,n)}function zf(e,t){var n,l,o,r;ne.__&&ne.__(e,t),t.nodeType==9&&(t=t.documentElement),l=(n=e&&32&e.__u)?null:t.__k,t.__k=an(Ft,{children:[e]}),o=[],r=[],Ni(t,t.__k,l||Hl,Hl,t.namespaceURI,l?null:t.firstChild?Vl.call(t.childNodes):null,o,l?l.__e:t.firstChild,n,r),fr(o,t.__k,r),t.__k.props.children=null}function la(e,t){e&&typeof e=="object"&&(e.__u|=32),zf(e,t)}function ia(e){function t(n){var l,o;return this.getChildContext||(l=new Set,(o={})[t.__c]=this,this.getChildContext=function(){return o},this.shouldComponentUpdate=function(r){this.props.value!=r.value&&l.forEach(function(f){f.__g|=4,Ai(f)})},this.sub=function(r){l.add(r);var f=r.componentWillUnmount;r.componentWillUnmount=function(){l.delete(r),f&&f.call(r)}}),n.children}return t.__c="__cC"+tr++,t.__=e,t.Provider=(t.Consumer=function(n,l){return n.children(l)}).contextType=t,t}function If(e){return e.children}function oa(e,t){return an(If,{__P:t,children:e})}ne={__e:function(e,t,n,l){for(var o,r,f;t=t.__;)if((o=t.__c)&&!(1&o.__g)){o.__g|=4;try{if((f=(r=o.constructor)&&r.getDerivedStateFromError)&&o.setState(r.getDerivedStateFromError(e)),o.componentDidCatch&&(o.componentDidCatch(e,l||{}),f=1),f&&8&o.__g)return void(o.__g|=2)}catch(u){e=u}}throw Nl=0,e}},Qo=0,Li=function(e){return e!=null&&e.constructor===cl},zn.prototype.setState=function(e,t){var n=this.__s;n&&n!=this.state||(n=this.__s=Yt({},this.state)),typeof e=="function"&&(e=e(Yt({},n),this.props)),e&&(Yt(n,e),this.__v&&(t&&this.__k.push(t),Ai(this)))},zn.prototype.forceUpdate=function(e){this.__v&&(this.__g|=4,e&&this.__h.push(e),Ai(this))},zn.prototype.render=Ft,qt=[],Nl=0,Xo=function(e,t){return e.__v.__b-t.__v.__b},Ll=Symbol(),er=/(PointerCapture)$|Capture$/i,Oi=0,Ci={},tr=0;var Rt,ve,Ri,ur,Vi=Object.is,In=0,vr=[],Wi=[],Te=ne,{__b:cr,__r:ar,diffed:_r,__c:pr,unmount:hr,__:dr}=Te;function _n(e,t){Te.__h&&Te.__h(ve,e,In||t),In=0;var n=ve.__H||(ve.__H={__:[],__h:[]});return e>=n.__.length&&n.__.push({}),n.__[e]}function Gf(e){return In=1,jf(yr,e)}function jf(e,t,n){var l=_n(Rt++,2);if(l.t=e,!l.__c&&(l.__=[n?n(t):yr(void 0,t),function(r){var f=(l.__N||l.__)[0],u=l.t(f,r);Vi(f,u)||(l.__N=[u,l.__[1]],l.__c.setState({}))}],l.__c=ve,!ve.__f)){ve.__f=!0;var o=ve.shouldComponentUpdate;ve.shouldComponentUpdate=function(r,f,u){var _=this.__H;if(!_)return!0;var p=!1,d=this.props!=r;if(_.__.some(function(v){v.__N&&(p=!0,Vi(v.__[0],v.__N[0])||(d=!0))}),o){var g=o.call(this,r,f,u);return p?g||d:g}return!p||d}}return l.__}function Ii(e,t){var n=_n(Rt++,3);!Te.__s&&ji(n.__H,t)&&(n.__P=!0,n.__=e,n.u=t,ve.__H.__h.push(n))}function Uf(e,t){var n=_n(Rt++,4);!Te.__s&&ji(n.__H,t)&&(n.__P=!1,n.__=e,n.u=t,ve.__h.push(n))}function Gi(e){return In=5,pn(function(){return{current:e}},[])}function fa(e,t,n){In=6,Uf(function(){if(typeof e=="function"){var l=e(t());return function(){e(null),typeof l=="function"&&l()}}if(e)return e.current=t(),function(){return e.current=null}},n==null?n:n.concat(e))}function pn(e,t){var n=_n(Rt++,7);return ji(n.__H,t)&&(n.__=e(),n.__H=t),n.__}function ua(e,t){return In=8,pn(function(){return e},t)}function ca(e){var t=ve.context[e.__c],n=_n(Rt++,9);return n.c=e,t?(n.__==null&&(n.__=!0,t.sub(ve)),t.props.value):e.__}function aa(e,t){Te.useDebugValue&&Te.useDebugValue(t?t(e):e)}function _a(e){var t=_n(Rt++,10),n=Gf();return t.__=e,ve.componentDidCatch||(ve.componentDidCatch=function(l,o){t.__&&t.__(l,o),n[1](l)}),[n[0],function(){return n[1]()}]}function pa(){var e=_n(Rt++,11);if(!e.__){for(var t=ve.__v;!t.__m&&t.__;)t=t.__;var n=t.__m||(t.__m=[0,0]);e.__="P"+n[0]+"-"+n[1]++}return e.__}function Bf(){var e;do{for(;e=Wi.shift();)try{al(e)}catch(n){Te.__e(n,{__:(e=e.__P)&&e.__v})}for(;e=vr.shift();){var t=e.__H;if(e.__P&&t)try{t.__h.some(al),t.__h.some(zi),t.__h=[]}catch(n){t.__h=[],Te.__e(n,e.__v)}}}while(Wi.length)}Te.__b=function(e){ve=null,cr&&cr(e)},Te.__=function(e,t){e&&t.__k&&t.__k.__m&&(e.__m=t.__k.__m),dr&&dr(e,t)},Te.__r=function(e){ar&&ar(e),Rt=0;var t=(ve=e.__c).__H;t&&(Ri==ve?ve.__h=[]:(t.__h.some(al),t.__h.some(zi),Rt=0),t.__h=[],t.__.some(function(n){n.__N&&(n.__=n.__N),n.u=n.__N=void 0})),Ri=ve},Te.diffed=function(e){_r&&_r(e);var t=e.__c;t&&t.__H&&(t.__H.__h.length&&gr(vr.push(t)),t.__H.__.some(function(n){n.u&&(n.__H=n.u)})),Ri=ve=null},Te.__c=function(e,t){t.some(function(n){try{n.__h.some(al),n.__h=n.__h.filter(function(l){return!l.__||zi(l)})}catch(l){n.__h=[function(){throw l}]}}),pr&&pr(e,t)},Te.unmount=function(e){hr&&hr(e);var t,n,l=e.__c;l&&l.__H&&(l.__H.__.some(function(o){try{if(o.__P&&o.__c){if(n===void 0){for(n=e.__;n&&(!n.__c||!n.__c.__P);)n=n.__;n=n&&n.__c}o.__P=n,gr(Wi.push(o))}else al(o)}catch(r){t=r}}),l.__H=void 0,t&&Te.__e(t,l.__v))};var mr=typeof requestAnimationFrame=="function";function $f(e){var t,n=function(){clearTimeout(l),mr&&cancelAnimationFrame(t),setTimeout(e)},l=setTimeout(n,35);mr&&(t=requestAnimationFrame(n))}function gr(e){e!=1&&ur==Te.requestAnimationFrame||((ur=Te.requestAnimationFrame)||$f)(Bf)}function al(e){var t=ve,n=e.__c;typeof n=="function"&&(e.__c=void 0,n()),ve=t}function zi(e){var t=ve;e.__c=e.__(),ve=t}function ji(e,t){return!e||e.length!=t.length||t.some(function(n,l){return!Vi(n,e[l])})}function yr(e,t){return typeof t=="function"?t(e):t}var qf=Symbol.for("preact-signals");function Gl(){if(!(Vt>1)){var e,t=!1;(function(){var o=zl;zl=void 0;while(o!==void 0){var r=o.S;if(r.v===o.v){for(var f=r.t;f!==void 0;f=f.x)if(f.i===o.i)f.i=r.i}o=o.o}})();while(_l!==void 0){var n=_l;_l=void 0,Wl++;while(n!==void 0){var l=n.u;if(n.u=void 0,n.f&=-3,!(8&n.f)&&Sr(n))try{n.c()}catch(o){if(!t)e=o,t=!0}n=l}}if(Wl=0,Vt--,t)throw e}else Vt--}function Gn(e){if(Vt>0)return e();Ui=++Yf,Vt++;try{return e()}finally{Gl()}}var ot,xe=void 0;function jn(e){var t=xe,n=ot;xe=void 0,ot=void 0;try{return e()}finally{xe=t,ot=n}}var _l=void 0,Vt=0,Wl=0,Yf=0,Ui=0,zl=void 0,Il=0;function wr(e){if(xe!==void 0){var t=e.n;if(t===void 0||t.t!==xe){if(t={i:0,S:e,p:xe.s,n:void 0,t:xe,e:void 0,x:void 0,r:t},xe.s!==void 0)xe.s.n=t;if(xe.s=t,e.n=t,32&xe.f)e.S(t);return t}else if(t.i===-1){if(t.i=0,t.n!==void 0){if(t.n.p=t.p,t.p!==void 0)t.p.n=t.n;t.p=xe.s,t.n=void 0,xe.s.n=t,xe.s=t}return t}}}function Le(e,t){this.v=e,this.i=0,this.n=void 0,this.t=void 0,this.l=0,this.W=t==null?void 0:t.watched,this.Z=t==null?void 0:t.unwatched,this.name=t==null?void 0:t.name}Le.prototype.brand=qf;Le.prototype.h=function(){return!0};Le.prototype.S=function(e){var t=this,n=this.t;if(n!==e&&e.e===void 0)if(e.x=n,this.t=e,n!==void 0)n.e=e;else jn(function(){var l;(l=t.W)==null||l.call(t)})};Le.prototype.U=function(e){var t=this;if(this.t!==void 0){var{e:n,x:l}=e;if(n!==void 0)n.x=l,e.e=void 0;if(l!==void 0)l.e=n,e.x=void 0;if(e===this.t){if(this.t=l,l===void 0)jn(function(){var o;(o=t.Z)==null||o.call(t)})}}};Le.prototype.subscribe=function(e){var t=this;return Jt(function(){var n=t.value;jn(function(){return e(n)})},{name:"sub"})};Le.prototype.valueOf=function(){return this.value};Le.prototype.toString=function(){return this.value+""};Le.prototype.toJSON=function(){return this.value};Le.prototype.peek=function(){var e=this;return jn(function(){return e.value})};Object.defineProperty(Le.prototype,"value",{get:function(){var e=wr(this);if(e!==void 0)e.i=this.i;return this.v},set:function(e){if(e!==this.v){if(Wl>100)throw Error("Cycle detected");(function(n){if(Vt!==0&&Wl===0){if(n.l!==Ui)n.l=Ui,zl={S:n,v:n.v,i:n.i,o:zl}}})(this),this.v=e,this.i++,Il++,Vt++;try{for(var t=this.t;t!==void 0;t=t.x)t.t.N()}finally{Gl()}}}});function jl(e,t){return new Le(e,t)}function Sr(e){for(var t=e.s;t!==void 0;t=t.n)if(t.S.i!==t.i||!t.S.h()||t.S.i!==t.i)return!0;return!1}function kr(e){for(var t=e.s;t!==void 0;t=t.n){var n=t.S.n;if(n!==void 0)t.r=n;if(t.S.n=t,t.i=-1,t.n===void 0){e.s=t;break}}}function xr(e){var t=e.s,n=void 0;while(t!==void 0){var l=t.p;if(t.i===-1){if(t.S.U(t),l!==void 0)l.n=t.n;if(t.n!==void 0)t.n.p=l}else n=t;if(t.S.n=t.r,t.r!==void 0)t.r=void 0;t=l}e.s=n}function hn(e,t){Le.call(this,void 0,t),this.x=e,this.s=void 0,this.g=Il-1,this.f=4}hn.prototype=new Le;hn.prototype.h=function(){if(this.f&=-3,1&this.f)return!1;if((36&this.f)==32)return!0;if(this.f&=-5,this.g===Il)return!0;if(this.g=Il,this.f|=1,this.i>0&&!Sr(this))return this.f&=-2,!0;var e=xe;try{kr(this),xe=this;var t=this.x();if(16&this.f||this.v!==t||this.i===0)this.v=t,this.f&=-17,this.i++}catch(n){this.v=n,this.f|=16,this.i++}return xe=e,xr(this),this.f&=-2,!0};hn.prototype.S=function(e){if(this.t===void 0){this.f|=36;for(var t=this.s;t!==void 0;t=t.n)t.S.S(t)}Le.prototype.S.call(this,e)};hn.prototype.U=function(e){if(this.t!==void 0){if(Le.prototype.U.call(this,e),this.t===void 0){this.f&=-33;for(var t=this.s;t!==void 0;t=t.n)t.S.U(t)}}};hn.prototype.N=function(){if(!(2&this.f)){this.f|=6;for(var e=this.t;e!==void 0;e=e.x)e.t.N()}};Object.defineProperty(hn.prototype,"value",{get:function(){if(1&this.f)throw Error("Cycle detected");var e=wr(this);if(this.h(),e!==void 0)e.i=this.i;if(16&this.f)throw this.v;return this.v}});function pl(e,t){return new hn(e,t)}function br(e){var t=e.j;if(e.j=void 0,typeof t=="function"){Vt++;var n=xe;xe=void 0;try{t()}catch(l){throw e.f&=-2,e.f|=8,Bi(e),l}finally{xe=n,Gl()}}}function Bi(e){for(var t=e.s;t!==void 0;t=t.n)t.S.U(t);e.x=void 0,e.s=void 0,br(e)}function Kf(e){if(xe!==this)throw Error("Out-of-order effect");xr(this),xe=e,this.f&=-2;try{if(8&this.f)Bi(this)}finally{Gl()}}function Un(e,t){if(this.x=e,this.j=void 0,this.s=void 0,this.u=void 0,this.f=32,this.name=t==null?void 0:t.name,ot)ot.push(this)}Un.prototype.c=function(){var e=this.S();try{if(8&this.f)return;if(this.x===void 0)return;var t=this.x();if(typeof t=="function")this.j=t}finally{e()}};Un.prototype.S=function(){if(1&this.f)throw Error("Cycle detected");this.f|=1,this.f&=-9,br(this),kr(this),Vt++;var e=xe;return xe=this,Kf.bind(this,e)};Un.prototype.N=function(){if(!(2&this.f))this.f|=2,this.u=_l,_l=this};Un.prototype.d=function(){if(this.f|=8,!(1&this.f))Bi(this)};Un.prototype.dispose=function(){this.d()};function Jt(e,t){var n=new Un(e,t);try{n.c()}catch(o){throw n.d(),o}var l=n.d.bind(n);return l[Symbol.dispose]=l,l}function $i(e){return function(){var t=arguments,n=this;return Gn(function(){return jn(function(){return e.apply(n,[].slice.call(t))})})}}function Jf(){var e=ot;return ot=[],function(){var t=ot;if(ot&&e)e=e.concat(ot);return ot=e,t}}var Tr=function(e,t){t.push(e);for(var n=Object.prototype.toString.call(e)==="[object Object]",l=Object.create(null),o=e;o&&o!==Object.prototype;o=n&&Object.getPrototypeOf(o)){var r=Object.getOwnPropertyDescriptors(o);for(var f in r)if(!l[f]){l[f]=!0;var u=r[f].value;if(typeof u=="function"){if(f!=="constructor")e[f]=$i(u)}else if(o===e&&typeof u=="object"&&u!==null&&!("brand"in u)&&t.indexOf(u)<0)Tr(u,t)}}};function Zf(e){return function(){var t,n,l=Jf();try{n=e.apply(void 0,[].slice.call(arguments))}catch(r){var o=ot;if(ot=void 0,o)try{Gn(function(){for(var f=0;f<o.length;f++)try{o[f].dispose()}catch(u){}})}catch(f){}throw r}finally{t=l()}return Tr(n,[]),n[Symbol.dispose]=$i(function(){if(t)for(var r=0;r<t.length;r++)t[r].dispose();t=void 0}),n}}var qi,Bn,Ul,Qf=typeof window<"u"&&!!window.__PREACT_SIGNALS_DEVTOOLS__,Pr=[],Er=[];Jt(function(){qi=this.N})();function $n(e,t){ne[e]=t.bind(null,ne[e]||function(){})}function hl(e){if(Ul){var t=Ul;Ul=void 0,t()}Ul=e&&e.S()}function Dr(e){var t=this,n=e.data,l=eu(n);l.name="ReactiveDom",l.value=n;var o=pn(function(){var u=t,_=t.__v;while(_=_.__)if(_.__c){_.__c.__$f|=4;break}var p=pl(function(){var m=l.value.value;return m===0?0:m===!0?"":m||""}),d=pl(function(){return!Array.isArray(p.value)&&!Li(p.value)}),g=Jt(function(){if(this.N=Mr,d.value){var m=p.value;if(u.__v&&u.__v.__e&&u.__v.__e.nodeType===3)u.__v.__e.data=m}}),v=t.__$u.d;return t.__$u.d=function(){g(),v.call(this)},[d,p]},[]),r=o[0],f=o[1];return r.value?f.peek():f.value}Dr.displayName="ReactiveTextNode";Object.defineProperties(Le.prototype,{constructor:{configurable:!0,value:nr(Ft,null).constructor},type:{configurable:!0,value:Dr},props:{configurable:!0,get:function(){var e=this;return{data:{get value(){return e.value}}}}},__b:{configurable:!0,value:1}});$n("__b",function(e,t){if(hl(),Bn=void 0,typeof t.type=="string"){var n,l=t.props;for(var o in l)if(o!=="children"){var r=l[o];if(r instanceof Le){if(!n)t.__np=n={};n[o]=r,l[o]=r.peek()}}}e(t)});$n("__r",function(e,t){if(e(t),t.type!==Ft){hl();var n,l=t.__c;if(l){if(l.__$f&=-2,(n=l.__$u)===void 0)l.__$u=n=function(o,r){var f;return Jt(function(){f=this},{name:r}),f.c=o,f}(function(o){return function(){var r;if(Qf)(r=this.y)==null||r.call(this);o.__$f|=1,o.setState({})}}(l),typeof t.type=="function"?t.type.displayName||t.type.name:"")}Bn=l,hl(n)}});$n("__e",function(e,t,n,l){hl(),Bn=void 0,e(t,n,l)});$n("diffed",function(e,t){hl(),Bn=void 0;var n;if(typeof t.type=="string"&&(n=t.__e)){var{__np:l,props:o}=t,r=n.U;if(r)for(var f in r){var u=r[f];if(!(u===void 0||l&&(f in l)))u.d(),r[f]=void 0}if(l){if(!r)r={},n.U=r;for(var _ in l){var p=r[_],d=l[_];if(p===void 0)p=Xf(n,_,d,o),r[_]=p;else p.o(d,o)}}}e(t)});function Xf(e,t,n,l){var o=t in e&&e.ownerSVGElement===void 0,r=jl(n);return{o:function(f,u){r.value=f,l=u},d:Jt(function(){this.N=Mr;var f=r.value.value;if(l[t]!==f)if(l[t]=f,o)e[t]=f;else if(f!=null&&(f!==!1||t[4]==="-"))e.setAttribute(t,f);else e.removeAttribute(t)})}}$n("unmount",function(e,t){if(typeof t.type=="string"){var n=t.__e;if(n){var l=n.U;if(l){n.U=void 0;for(var o in l){var r=l[o];if(r)r.d()}}}var f=t.__np;if(f){var u=t.props;for(var _ in f)u[_]=f[_]}t.__np=void 0}else{var p=t.__c;if(p){p.__$f|=8;var d=p.__$u;if(d)p.__$u=void 0,d.d()}}e(t)});$n("__h",function(e,t,n,l){if(l<3)t.__$f|=2;e(t,n,l)});zn.prototype.shouldComponentUpdate=function(e,t){if(this.__R)return!0;var n=this.__$u,l=n&&n.s!==void 0;for(var o in t)return!0;if(this.__f||typeof this.u=="boolean"&&this.u===!0){var r=2&this.__$f;if(!(l||r||4&this.__$f))return!0;if(1&this.__$f)return!0}else{if(!(l||4&this.__$f))return!0;if(3&this.__$f)return!0}for(var f in e)if(f!=="__source"&&e[f]!==this.props[f])return!0;for(var u in this.props)if(!(u in e))return!0;return!1};function eu(e,t){return pn(function(){return jl(e,t)},[])}function ya(e,t){var n=Gi(e);return n.current=e,Bn.__$f|=4,pn(function(){return pl(function(){return n.current()},t)},[])}var tu=typeof requestAnimationFrame>"u"?setTimeout:function(e){var t=function(){clearTimeout(n),cancelAnimationFrame(l),e()},n=setTimeout(t,35),l=requestAnimationFrame(t)},nu=function(e){queueMicrotask(function(){queueMicrotask(e)})};function lu(){Gn(function(){var e;while(e=Pr.shift())qi.call(e)})}function iu(){if(Pr.push(this)===1)(ne.requestAnimationFrame||tu)(lu)}function ou(){Gn(function(){var e;while(e=Er.shift())qi.call(e)})}function Mr(){if(Er.push(this)===1)(ne.requestAnimationFrame||nu)(ou)}function wa(e,t){var n=Gi(e);n.current=e;var l=Bn;Ii(function(){return Jt(function(){if(this.N=iu,!(l&&8&l.__$f))return n.current()},t)},[])}function Sa(e){var t=pn(function(){return e()},[]);return Ii(function(){return t[Symbol.dispose]},[t]),t}var ru=0,Cr=0;function Bl(e){if(++ru%10==0&&Date.now()-Cr>=50){Cr=Date.now(),setTimeout(e,0);return}let{port1:t,port2:n}=new MessageChannel;t.onmessage=()=>{t.close(),e()},n.postMessage(void 0)}class dl{diff(e,t,n={}){let l;if(typeof n==="function")l=n,n={};else if("callback"in n)l=n.callback;let o=this.castInput(e,n),r=this.castInput(t,n),f=this.removeEmpty(this.tokenize(o,n)),u=this.removeEmpty(this.tokenize(r,n));return this.diffWithOptionsObj(f,u,n,l)}diffWithOptionsObj(e,t,n,l){var o;let r=(A)=>{let U=[];for(let P=A;P;){let I=P.previousComponent;delete P.previousComponent,U.push(P),P=I}if(U.reverse(),v)U=this.expandDiscarded(U,v,n);let V=this.buildValues(U,t,e);if(V=this.postProcess(V,n),l){Bl(function(){l(V)});return}else return V},f=1,u=e.length+t.length;if(n.maxEditLength!=null)u=Math.min(u,n.maxEditLength);let _=(o=n.timeout)!==null&&o!==void 0?o:1/0,p=Date.now()+_,d=e.map((A)=>this.normalizeToken(A,n)),g=t.map((A)=>this.normalizeToken(A,n)),v=this.buildDiscardPlan(e,t,d,g,n),m=v?v.discard.oldSkNorm:d,k=v?v.discard.newSkNorm:g,E=k.length,b=m.length;if(v)u-=v.discard.discardedOld+v.discard.discardedNew;if(u<0){if(l)Bl(function(){l(void 0)});return}let M={oldPos:-1,lastComponent:void 0},w=this.extractCommon(M,k,m,0,n);if(M.oldPos+1>=b&&w+1>=E)return r(M.lastComponent);let C=E+1,x=Array(b+E+3);x[C]=M;let q=-1/0,O=1/0;if(M.oldPos+1>=b)O=-1;if(w+1>=E)q=1;let Y=()=>{for(let A=Math.max(q,-f);A<=Math.min(O,f);A+=2){let U,V=x[C+A-1],P=x[C+A+1];if(V)x[C+A-1]=void 0;let I=P&&P.oldPos-A<E,L=V&&V.oldPos+1<b;if(!I&&!L){x[C+A]=void 0;continue}if(!L||I&&V.oldPos<P.oldPos)U=this.addToPath(P,!0,!1,0,n);else U=this.addToPath(V,!1,!0,1,n);if(w=this.extractCommon(U,k,m,A,n),U.oldPos+1>=b&&w+1>=E)return r(U.lastComponent)||!0;else{if(x[C+A]=U,U.oldPos+1>=b)O=Math.min(O,A-1);if(w+1>=E)q=Math.max(q,A+1)}}f++};if(l)(function A(){Bl(function(){if(f>u||Date.now()>p)return l(void 0);if(!Y())A()})})();else while(f<=u&&Date.now()<=p){let A=Y();if(A)return A}}addToPath(e,t,n,l,o){let r=e.lastComponent;if(r&&!o.oneChangePerToken&&r.added===t&&r.removed===n)return{oldPos:e.oldPos+l,lastComponent:{count:r.count+1,added:t,removed:n,previousComponent:r.previousComponent}};else return{oldPos:e.oldPos+l,lastComponent:{count:1,added:t,removed:n,previousComponent:r}}}extractCommon(e,t,n,l,o){let r=t.length,f=n.length,u=e.oldPos,_=u-l,p=0;while(_+1<r&&u+1<f&&this.equals(n[u+1],t[_+1],o))if(_++,u++,p++,o.oneChangePerToken)e.lastComponent={count:1,previousComponent:e.lastComponent,added:!1,removed:!1};if(p&&!o.oneChangePerToken)e.lastComponent={count:p,previousComponent:e.lastComponent,added:!1,removed:!1};return e.oldPos=u,_}equals(e,t,n){if(n.comparator)return n.comparator(e,t);else return e===t}normalizeToken(e,t){if(t.ignoreCase&&typeof e==="string")return e.toLowerCase();return e}buildDiscardPlan(e,t,n,l,o){if(o.comparator)return;if(this.equals!==dl.prototype.equals)return;let r=Math.min(n.length,l.length),f=0;while(f<r&&n[f]===l[f])f++;let u=new Set;for(let v=f;v<n.length;v++)u.add(n[v]);let _=new Set;for(let v=f;v<l.length;v++)_.add(l[v]);function p(v,m){let k=[],E=[];for(let b=f;b<v.length;b++)if(!Number.isNaN(v[b])&&m.has(v[b]))k.push(v[b]),E.push(b);return{skNorm:k,skToOrig:E}}let d=p(n,_),g=p(l,u);return{prefixLen:f,discard:{oldSkNorm:d.skNorm,newSkNorm:g.skNorm,oldSkToOrig:d.skToOrig,newSkToOrig:g.skToOrig,discardedOld:n.length-f-d.skNorm.length,discardedNew:l.length-f-g.skNorm.length}}}expandDiscarded(e,t,n){let{prefixLen:l,discard:o}=t,r=l+o.discardedOld+o.oldSkNorm.length,f=l+o.discardedNew+o.newSkNorm.length,u=[];function _(m,k,E){if(n.oneChangePerToken)for(let b=0;b<m;b++)u.push({added:k,removed:E,count:1});else if(m)u.push({added:k,removed:E,count:m})}_(l,!1,!1);let p=0,d=0,g=l,v=l;for(let m of e)if(m.added)d+=m.count;else if(m.removed)p+=m.count;else{let k=0;for(let E=0;E<m.count;E++){let b=o.oldSkToOrig[p++],M=o.newSkToOrig[d++];if(b!==g||M!==v)_(k,!1,!1),k=0,_(b-g,!1,!0),_(M-v,!0,!1);k++,g=b+1,v=M+1}_(k,!1,!1)}return _(r-g,!1,!0),_(f-v,!0,!1),u}removeEmpty(e){let t=[];for(let n=0;n<e.length;n++)if(e[n])t.push(e[n]);return t}castInput(e,t){return e}tokenize(e,t){return Array.from(e)}join(e){return e.join("")}postProcess(e,t){return e}get useLongestToken(){return!1}buildValues(e,t,n){let l=e.length,o=0,r=0,f=0;for(;o<l;o++){let u=e[o];if(!u.removed){if(!u.added&&this.useLongestToken){let _=t.slice(r,r+u.count);_=_.map(function(p,d){let g=n[f+d];return g.length>p.length?g:p}),u.value=this.join(_)}else u.value=this.join(t.slice(r,r+u.count));if(r+=u.count,!u.added)f+=u.count}else u.value=this.join(n.slice(f,f+u.count)),f+=u.count}return e}}class Ar extends dl{constructor(){super(...arguments);this.tokenize=su}normalizeToken(e,t){if(e=super.normalizeToken(e,t),t.ignoreWhitespace){if(!t.newlineIsToken||!e.includes(\`
+\`))e=e.trim()}else if(t.ignoreNewlineAtEof&&!t.newlineIsToken){if(e.endsWith(\`
+\`))e=e.slice(0,-1)}return e}}var Lr=new Ar;function Or(e,t,n){return Lr.diff(e,t,n)}function su(e,t){if(t.stripTrailingCr)e=e.replace(/\\r\\n/g,\`
+\`);if(t.newlineIsToken){let n=e.split(/(\\n|\\r\\n)/);if(!n[n.length-1])n.pop();return n}return e.match(/.*?\\n|.+$/gs)||[]}var fu=Symbol.for("pv"),uu=0;function Nr(e,t,n,l,o,r){t||(t={});var f,u,_=t;if("ref"in _&&typeof e!="function")for(u in _={},t)u=="ref"?f=t[u]:_[u]=t[u];var p={type:e,props:_,key:n,ref:f,__k:null,__:null,__b:0,__e:null,__c:null,constructor:fu,__v:--uu,__i:-1,__u:0};return(o||r)&&(p.__source=o,p.__self=r),ne.vnode&&ne.vnode(p),p}var cu="u-hz",au="u-vt",_u="u-title",pu="u-wrap",hu="u-under",du="u-over",mu="u-axis",gn="u-off",gu="u-select",vu="u-cursor-x",yu="u-cursor-y",wu="u-cursor-pt",Su="u-legend",ku="u-live",xu="u-inline",bu="u-series",Tu="u-marker",Hr="u-label",Pu="u-value";var Fr="#0000";var Xn=typeof window<"u",Qi=Xn?document:null,Yn=Xn?window:null,Eu=Xn?navigator:null,se,$l;function Xi(){let e=devicePixelRatio;if(se!=e)se=e,$l&&to("change",$l,Xi),$l=matchMedia(\`(min-resolution: \${se-0.001}dppx) and (max-resolution: \${se+0.001}dppx)\`),vn("change",$l,Xi),Yn.dispatchEvent(new CustomEvent("dppxchange"))}function rt(e,t){if(t!=null){let n=e.classList;!n.contains(t)&&n.add(t)}}function eo(e,t){let n=e.classList;n.contains(t)&&n.remove(t)}function ye(e,t,n){e.style[t]=n+"px"}function kt(e,t,n,l){let o=Qi.createElement(e);if(t!=null)rt(o,t);if(n!=null)n.insertBefore(o,l);return o}function dt(e,t){return kt("div",e,t)}var Rr=new WeakMap;function Lt(e,t,n,l,o){let r="translate("+t+"px,"+n+"px)",f=Rr.get(e);if(r!=f)if(e.style.transform=r,Rr.set(e,r),t<0||n<0||t>l||n>o)rt(e,gn);else eo(e,gn)}var Vr=new WeakMap;function Wr(e,t,n){let l=t+n,o=Vr.get(e);if(l!=o)Vr.set(e,l),e.style.background=t,e.style.borderColor=n}var zr=new WeakMap;function Ir(e,t,n,l){let o=t+""+n,r=zr.get(e);if(o!=r)zr.set(e,o),e.style.height=n+"px",e.style.width=t+"px",e.style.marginLeft=l?-t/2+"px":0,e.style.marginTop=l?-n/2+"px":0}var fo={passive:!0},Du={...fo,capture:!0};function vn(e,t,n,l){t.addEventListener(e,n,l?Du:fo)}function to(e,t,n,l){t.removeEventListener(e,n,fo)}Xn&&Xi();function xt(e,t,n,l){let o;n=n||0,l=l||t.length-1;let r=l<=2147483647;while(l-n>1)if(o=r?n+l>>1:st((n+l)/2),t[o]<e)n=o;else l=o;if(e-t[n]<=t[l]-e)return n;return l}function ds(e){return(n,l,o)=>{let r=-1,f=-1;for(let u=l;u<=o;u++)if(e(n[u])){r=u;break}for(let u=o;u>=l;u--)if(e(n[u])){f=u;break}return[r,f]}}var ms=(e)=>e!=null,gs=(e)=>e!=null&&e>0,Ql=ds(ms),Mu=ds(gs);function Cu(e,t,n,l=0,o=!1){let r=o?Mu:Ql,f=o?gs:ms;[t,n]=r(e,t,n);let u=e[t],_=e[t];if(t>-1)if(l==1)u=e[t],_=e[n];else if(l==-1)u=e[n],_=e[t];else for(let p=t;p<=n;p++){let d=e[p];if(f(d)){if(d<u)u=d;else if(d>_)_=d}}return[u??_e,_??-_e]}function Xl(e,t,n,l){let o=Ur(e),r=Ur(t);if(e==t)if(o==-1)e*=n,t/=n;else e/=n,t*=n;let f=n==10?Wt:vs,u=o==1?st:mt,_=r==1?mt:st,p=u(f(Ne(e))),d=_(f(Ne(t))),g=Kn(n,p),v=Kn(n,d);if(n==10){if(p<0)g=pe(g,-p);if(d<0)v=pe(v,-d)}if(l||n==2)e=g*o,t=v*r;else e=ks(e,g),t=ei(t,v);return[e,t]}function uo(e,t,n,l){let o=Xl(e,t,n,l);if(e==0)o[0]=0;if(t==0)o[1]=0;return o}var co=0.1,Gr={mode:3,pad:co},vl={pad:0,soft:null,mode:0},Au={min:vl,max:vl};function Jl(e,t,n,l){if(ti(n))return jr(e,t,n);return vl.pad=n,vl.soft=l?0:null,vl.mode=l?3:0,jr(e,t,Au)}function oe(e,t){return e==null?t:e}function Lu(e,t,n){t=oe(t,0),n=oe(n,e.length-1);while(t<=n){if(e[t]!=null)return!0;t++}return!1}function jr(e,t,n){let{min:l,max:o}=n,r=oe(l.pad,0),f=oe(o.pad,0),u=oe(l.hard,-_e),_=oe(o.hard,_e),p=oe(l.soft,_e),d=oe(o.soft,-_e),g=oe(l.mode,0),v=oe(o.mode,0),m=t-e,k=Wt(m),E=Je(Ne(e),Ne(t)),b=Wt(E),M=Ne(b-k);if(m<0.000000000000000000000001||M>10){if(m=0,e==0||t==0){if(m=0.000000000000000000000001,g==2&&p!=_e)r=0;if(v==2&&d!=-_e)f=0}}let w=m||E||1000,C=Wt(w),x=Kn(10,st(C)),q=w*(m==0?e==0?0.1:1:r),O=pe(ks(e-q,x/10),24),Y=e>=p&&(g==1||g==3&&O<=p||g==2&&O>=p)?p:_e,A=Je(u,O<Y&&e>=Y?Y:bt(Y,O)),U=w*(m==0?t==0?0.1:1:f),V=pe(ei(t+U,x/10),24),P=t<=d&&(v==1||v==3&&V>=d||v==2&&V<=d)?d:-_e,I=bt(_,V>P&&t<=P?P:Je(P,V));if(A==I&&A==0)I=100;return[A,I]}var Ou=new Intl.NumberFormat(Xn?Eu.language:"en-US"),ao=(e)=>Ou.format(e),ft=Math,{PI:Kl,abs:Ne,floor:st,round:Oe,ceil:mt,min:bt,max:Je,pow:Kn,sign:Ur,log10:Wt,log2:vs}=ft,Nu=(e,t=1)=>ft.sinh(e)*t,Yi=(e,t=1)=>ft.asinh(e/t),_e=1/0;function Br(e){return(Wt((e^e>>31)-(e>>31))|0)+1}function no(e,t,n){return bt(Je(e,t),n)}function ys(e){return typeof e=="function"}function ee(e){return ys(e)?e:()=>e}var Hu=()=>{},ws=(e)=>e,Ss=(e,t)=>t,Fu=(e)=>null,$r=(e)=>!0,qr=(e,t)=>e==t,Ru=/\\.\\d*?(?=9{6,}|0{6,})/gm,yn=(e)=>{if(bs(e)||Qt.has(e))return e;let t=\`\${e}\`,n=t.match(Ru);if(n==null)return e;let l=n[0].length-1;if(t.indexOf("e-")!=-1){let[o,r]=t.split("e");return+\`\${yn(o)}e\${r}\`}return pe(e,l)};function dn(e,t){return yn(pe(yn(e/t))*t)}function ei(e,t){return yn(mt(yn(e/t))*t)}function ks(e,t){return yn(st(yn(e/t))*t)}function pe(e,t=0){if(bs(e))return e;let n=10**t,l=e*n*(1+Number.EPSILON);return Oe(l)/n}var Qt=new Map;function xs(e){return((""+e).split(".")[1]||"").length}function wl(e,t,n,l){let o=[],r=l.map(xs);for(let f=t;f<n;f++){let u=Ne(f),_=pe(Kn(e,f),u);for(let p=0;p<l.length;p++){let d=e==10?+\`\${l[p]}e\${f}\`:l[p]*_,g=(f>=0?0:u)+(f>=r[p]?0:r[p]),v=e==10?d:pe(d,g);o.push(v),Qt.set(v,g)}}return o}var yl={},_o=[],Jn=[null,null],Zt=Array.isArray,bs=Number.isInteger,Vu=(e)=>e===void 0;function Yr(e){return typeof e=="string"}function ti(e){let t=!1;if(e!=null){let n=e.constructor;t=n==null||n==Object}return t}function Wu(e){return e!=null&&typeof e=="object"}var zu=Object.getPrototypeOf(Uint8Array),Ts="__proto__";function Zn(e,t=ti){let n;if(Zt(e)){let l=e.find((o)=>o!=null);if(Zt(l)||t(l)){n=Array(e.length);for(let o=0;o<e.length;o++)n[o]=Zn(e[o],t)}else n=e.slice()}else if(e instanceof zu)n=e.slice();else if(t(e)){n={};for(let l in e)if(l!=Ts)n[l]=Zn(e[l],t)}else n=e;return n}function Me(e){let t=arguments;for(let n=1;n<t.length;n++){let l=t[n];for(let o in l)if(o!=Ts)if(ti(e[o]))Me(e[o],Zn(l[o]));else e[o]=Zn(l[o])}return e}var Iu=0,Gu=1,ju=2;function Uu(e,t,n){for(let l=0,o,r=-1;l<t.length;l++){let f=t[l];if(f>r){o=f-1;while(o>=0&&e[o]==null)e[o--]=null;o=f+1;while(o<n&&e[o]==null)e[r=o++]=null}}}function Bu(e,t){if(Yu(e)){let f=e[0].slice();for(let u=1;u<e.length;u++)f.push(...e[u].slice(1));if(!Ku(f[0]))f=qu(f);return f}let n=new Set;for(let f=0;f<e.length;f++){let _=e[f][0],p=_.length;for(let d=0;d<p;d++)n.add(_[d])}let l=[Array.from(n).sort((f,u)=>f-u)],o=l[0].length,r=new Map;for(let f=0;f<o;f++)r.set(l[0][f],f);for(let f=0;f<e.length;f++){let u=e[f],_=u[0];for(let p=1;p<u.length;p++){let d=u[p],g=Array(o).fill(void 0),v=t?t[f][p]:Gu,m=[];for(let k=0;k<d.length;k++){let E=d[k],b=r.get(_[k]);if(E===null){if(v!=Iu){if(g[b]=E,v==ju)m.push(b)}}else g[b]=E}Uu(g,m,o),l.push(g)}}return l}var $u=typeof queueMicrotask>"u"?(e)=>Promise.resolve().then(e):queueMicrotask;function qu(e){let t=e[0],n=t.length,l=Array(n);for(let r=0;r<l.length;r++)l[r]=r;l.sort((r,f)=>t[r]-t[f]);let o=[];for(let r=0;r<e.length;r++){let f=e[r],u=Array(n);for(let _=0;_<n;_++)u[_]=f[l[_]];o.push(u)}return o}function Yu(e){let t=e[0][0],n=t.length;for(let l=1;l<e.length;l++){let o=e[l][0];if(o.length!=n)return!1;if(o!=t){for(let r=0;r<n;r++)if(o[r]!=t[r])return!1}}return!0}function Ku(e,t=100){let n=e.length;if(n<=1)return!0;let l=0,o=n-1;while(l<=o&&e[l]==null)l++;while(o>=l&&e[o]==null)o--;if(o<=l)return!0;let r=Je(1,st((o-l+1)/t));for(let f=e[l],u=l+r;u<=o;u+=r){let _=e[u];if(_!=null){if(_<=f)return!1;f=_}}return!0}var Ps=["January","February","March","April","May","June","July","August","September","October","November","December"],Es=["Sunday","Monday","Tuesday","Wednesday","Thursday","Friday","Saturday"];function Ds(e){return e.slice(0,3)}var Ju=Es.map(Ds),Zu=Ps.map(Ds),Qu={MMMM:Ps,MMM:Zu,WWWW:Es,WWW:Ju};function ml(e){return(e<10?"0":"")+e}function Xu(e){return(e<10?"00":e<100?"0":"")+e}var ec={YYYY:(e)=>e.getFullYear(),YY:(e)=>(e.getFullYear()+"").slice(2),MMMM:(e,t)=>t.MMMM[e.getMonth()],MMM:(e,t)=>t.MMM[e.getMonth()],MM:(e)=>ml(e.getMonth()+1),M:(e)=>e.getMonth()+1,DD:(e)=>ml(e.getDate()),D:(e)=>e.getDate(),WWWW:(e,t)=>t.WWWW[e.getDay()],WWW:(e,t)=>t.WWW[e.getDay()],HH:(e)=>ml(e.getHours()),H:(e)=>e.getHours(),h:(e)=>{let t=e.getHours();return t==0?12:t>12?t-12:t},AA:(e)=>e.getHours()>=12?"PM":"AM",aa:(e)=>e.getHours()>=12?"pm":"am",a:(e)=>e.getHours()>=12?"p":"a",mm:(e)=>ml(e.getMinutes()),m:(e)=>e.getMinutes(),ss:(e)=>ml(e.getSeconds()),s:(e)=>e.getSeconds(),fff:(e)=>Xu(e.getMilliseconds())};function po(e,t){t=t||Qu;let n=[],l=/\\{([a-z]+)\\}|[^{]+/gi,o;while(o=l.exec(e))n.push(o[0][0]=="{"?ec[o[1]]:o[0]);return(r)=>{let f="";for(let u=0;u<n.length;u++)f+=typeof n[u]=="string"?n[u]:n[u](r,t);return f}}var tc=new Intl.DateTimeFormat().resolvedOptions().timeZone;function nc(e,t){let n;if(t=="UTC"||t=="Etc/UTC")n=new Date(+e+e.getTimezoneOffset()*60000);else if(t==tc)n=e;else n=new Date(e.toLocaleString("en-US",{timeZone:t})),n.setMilliseconds(e.getMilliseconds());return n}var Ms=(e)=>e%1==0,Zl=[1,2,2.5,5],lc=wl(10,-32,0,Zl),Cs=wl(10,0,32,Zl),ic=Cs.filter(Ms),mn=lc.concat(Cs),ho=\`
+\`,As="{YYYY}",Kr=ho+As,Ls="{M}/{D}",gl=ho+Ls,ql=gl+"/{YY}",Os="{aa}",oc="{h}:{mm}",qn=oc+Os,Jr=ho+qn,Zr=":{ss}",ue=null;function Ns(e){let t=e*1000,n=t*60,l=n*60,o=l*24,r=o*30,f=o*365,_=(e==1?wl(10,0,3,Zl).filter(Ms):wl(10,-3,0,Zl)).concat([t,t*5,t*10,t*15,t*30,n,n*5,n*10,n*15,n*30,l,l*2,l*3,l*4,l*6,l*8,l*12,o,o*2,o*3,o*4,o*5,o*6,o*7,o*8,o*9,o*10,o*15,r,r*2,r*3,r*4,r*6,f,f*2,f*5,f*10,f*25,f*50,f*100]),p=[[f,As,ue,ue,ue,ue,ue,ue,1],[o*28,"{MMM}",Kr,ue,ue,ue,ue,ue,1],[o,Ls,Kr,ue,ue,ue,ue,ue,1],[l,"{h}"+Os,ql,ue,gl,ue,ue,ue,1],[n,qn,ql,ue,gl,ue,ue,ue,1],[t,Zr,ql+" "+qn,ue,gl+" "+qn,ue,Jr,ue,1],[e,Zr+".{fff}",ql+" "+qn,ue,gl+" "+qn,ue,Jr,ue,1]];function d(g){return(v,m,k,E,b,M)=>{let w=[],C=b>=f,x=b>=r&&b<f,q=g(k),O=pe(q*e,3),Y=Ki(q.getFullYear(),C?0:q.getMonth(),x||C?1:q.getDate()),A=pe(Y*e,3);if(x||C){let U=x?b/r:0,V=C?b/f:0,P=O==A?O:pe(Ki(Y.getFullYear()+V,Y.getMonth()+U,1)*e,3),I=new Date(Oe(P/e)),L=I.getFullYear(),K=I.getMonth();for(let j=0;P<=E;j++){let te=Ki(L+V*j,K+U*j,1),G=te-g(pe(te*e,3));if(P=pe((+te+G)*e,3),P<=E)w.push(P)}}else{let U=b>=o?o:b,V=st(k)-st(O),P=A+V+ei(O-A,U);w.push(P);let I=g(P),L=I.getHours()+I.getMinutes()/n+I.getSeconds()/l,K=b/l,j=v.axes[m]._space,te=M/j;while(!0){if(P=pe(P+b,e==1?0:3),P>E)break;if(K>1){let G=st(pe(L+K,6))%24,le=g(P).getHours()-G;if(le>1)le=-1;P-=le*l,L=(L+K)%24;let ce=w[w.length-1];if(pe((P-ce)/b,3)*te>=0.7)w.push(P)}else w.push(P)}}return w}}return[_,p,d]}var[rc,sc,fc]=Ns(1),[uc,cc,ac]=Ns(0.001);wl(2,-53,53,[1]);function Qr(e,t){return e.map((n)=>n.map((l,o)=>o==0||o==8||l==null?l:t(o==1||n[8]==0?l:n[1]+l)))}function Xr(e,t){return(n,l,o,r,f)=>{let u=t.find((k)=>f>=k[0])||t[t.length-1],_,p,d,g,v,m;return l.map((k)=>{let E=e(k),b=E.getFullYear(),M=E.getMonth(),w=E.getDate(),C=E.getHours(),x=E.getMinutes(),q=E.getSeconds(),O=b!=_&&u[2]||M!=p&&u[3]||w!=d&&u[4]||C!=g&&u[5]||x!=v&&u[6]||q!=m&&u[7]||u[1];return _=b,p=M,d=w,g=C,v=x,m=q,O(E)})}}function _c(e,t){let n=po(t);return(l,o,r,f,u)=>o.map((_)=>n(e(_)))}function Ki(e,t,n){return new Date(e,t,n)}function es(e,t){return t(e)}var pc="{YYYY}-{MM}-{DD} {h}:{mm}{aa}";function ts(e,t){return(n,l,o,r)=>r==null?"--":t(e(l))}function hc(e,t){let n=e.series[t];return n.width?n.stroke(e,t):n.points.width?n.points.stroke(e,t):null}function dc(e,t){return e.series[t].fill(e,t)}var mc={show:!0,live:!0,isolate:!1,mount:Hu,markers:{show:!0,width:2,stroke:hc,fill:dc,dash:"solid"},idx:null,idxs:null,values:[]};function gc(e,t){let n=e.cursor.points,l=dt(),o=n.size(e,t);ye(l,"width",o),ye(l,"height",o);let r=o/-2;ye(l,"marginLeft",r),ye(l,"marginTop",r);let f=n.width(e,t,o);return f&&ye(l,"borderWidth",f),l}function vc(e,t){let n=e.series[t].points;return n._fill||n._stroke}function yc(e,t){let n=e.series[t].points;return n._stroke||n._fill}function wc(e,t){return e.series[t].points.size}var Ji=[0,0];function Sc(e,t,n){return Ji[0]=t,Ji[1]=n,Ji}function Yl(e,t,n,l=!0){return(o)=>{o.button==0&&(!l||o.target==t)&&n(o)}}function Zi(e,t,n,l=!0){return(o)=>{(!l||o.target==t)&&n(o)}}var kc={show:!0,x:!0,y:!0,lock:!1,move:Sc,points:{one:!1,show:gc,size:wc,width:0,stroke:yc,fill:vc},bind:{mousedown:Yl,mouseup:Yl,click:Yl,dblclick:Yl,mousemove:Zi,mouseleave:Zi,mouseenter:Zi},drag:{setScale:!0,x:!0,y:!1,dist:0,uni:null,click:(e,t)=>{t.stopPropagation(),t.stopImmediatePropagation()},_x:!1,_y:!1},focus:{dist:(e,t,n,l,o)=>l-o,prox:-1,bias:0},hover:{skip:[void 0],prox:null,bias:0},left:-10,top:-10,idx:null,dataIdx:null,idxs:null,event:null},Hs={show:!0,stroke:"rgba(0,0,0,0.07)",width:2},mo=Me({},Hs,{filter:Ss}),Fs=Me({},mo,{size:10}),Rs=Me({},Hs,{show:!1}),go='12px system-ui, -apple-system, "Segoe UI", Roboto, "Helvetica Neue", Arial, "Noto Sans", sans-serif, "Apple Color Emoji", "Segoe UI Emoji", "Segoe UI Symbol", "Noto Color Emoji"',Vs="bold "+go,Ws=1.5,ns={show:!0,scale:"x",stroke:"#000",space:50,gap:5,alignTo:1,size:50,labelGap:0,labelSize:30,labelFont:Vs,side:2,grid:mo,ticks:Fs,border:Rs,font:go,lineGap:Ws,rotate:0},xc="Value",bc="Time",ls={show:!0,scale:"x",auto:!1,sorted:1,min:_e,max:-_e,idxs:[]};function Tc(e,t,n,l,o){return t.map((r)=>r==null?"":ao(r))}function Pc(e,t,n,l,o,r,f){let u=[],_=Qt.get(o)||0;n=f?n:pe(ei(n,o),_);for(let p=n;p<=l;p=pe(p+o,_))u.push(Object.is(p,-0)?0:p);return u}function lo(e,t,n,l,o,r,f){let u=[],_=e.scales[e.axes[t].scale].log,p=_==10?Wt:vs,d=st(p(n));if(o=Kn(_,d),_==10)o=mn[xt(o,mn)];let g=n,v=o*_;if(_==10)v=mn[xt(v,mn)];do{if(u.push(g),g=g+o,_==10&&!Qt.has(g))g=pe(g,Qt.get(o));if(g>=v){if(o=g,v=o*_,_==10)v=mn[xt(v,mn)]}}while(g<=l);return u}function Ec(e,t,n,l,o,r,f){let _=e.scales[e.axes[t].scale].asinh,p=l>_?lo(e,t,Je(_,n),l,o):[_],d=l>=0&&n<=0?[0]:[];return(n<-_?lo(e,t,Je(_,-l),-n,o):[_]).reverse().map((v)=>-v).concat(d,p)}var zs=/./,Dc=/[12357]/,Mc=/[125]/,is=/1/,io=(e,t,n,l)=>e.map((o,r)=>t==4&&o==0||r%l==0&&n.test(o.toExponential()[o<0?1:0])?o:null);function Cc(e,t,n,l,o){let r=e.axes[n],f=r.scale,u=e.scales[f],_=e.valToPos,p=r._space,d=_(10,f),g=_(9,f)-d>=p?zs:_(7,f)-d>=p?Dc:_(5,f)-d>=p?Mc:is;if(g==is){let v=Ne(_(1,f)-d);if(v<p)return io(t.slice().reverse(),u.distr,g,mt(p/v)).reverse()}return io(t,u.distr,g,1)}function Ac(e,t,n,l,o){let r=e.axes[n],{scale:f,_space:u}=r,_=e.valToPos,p=Ne(_(1,f)-_(2,f));if(p<u)return io(t.slice().reverse(),3,zs,mt(u/p)).reverse();return t}function Lc(e,t,n,l){return l==null?"--":t==null?"":ao(t)}var os={show:!0,scale:"y",stroke:"#000",space:30,gap:5,alignTo:1,size:50,labelGap:0,labelSize:30,labelFont:Vs,side:3,grid:mo,ticks:Fs,border:Rs,font:go,lineGap:Ws,rotate:0};function Oc(e,t){let n=3+(e||1)*2;return pe(n*t,3)}function Nc(e,t){let{scale:n,idxs:l}=e.series[0],o=e._data[0],r=e.valToPos(o[l[0]],n,!0),f=e.valToPos(o[l[1]],n,!0),u=Ne(f-r),_=e.series[t],p=u/(_.points.space*se);return l[1]-l[0]<=p}var rs={scale:null,auto:!0,sorted:0,min:_e,max:-_e},Is=(e,t,n,l,o)=>o,ss={show:!0,auto:!0,sorted:0,gaps:Is,alpha:1,facets:[Me({},rs,{scale:"x"}),Me({},rs,{scale:"y"})]},fs={scale:"y",auto:!0,sorted:0,show:!0,spanGaps:!1,gaps:Is,alpha:1,points:{show:Nc,filter:null},values:null,min:_e,max:-_e,idxs:[],path:null,clip:null};function Hc(e,t,n,l,o){return n/10}var Gs={time:!0,auto:!0,distr:1,log:10,asinh:1,min:null,max:null,dir:1,ori:0},Fc=Me({},Gs,{time:!1,ori:1}),us={};function js(e,t){let n=us[e];if(!n){if(n={key:e,plots:[],sub(l){n.plots.push(l)},unsub(l){n.plots=n.plots.filter((o)=>o!=l)},pub(l,o,r,f,u,_,p){for(let d=0;d<n.plots.length;d++)n.plots[d]!=o&&n.plots[d].pub(l,o,r,f,u,_,p)}},e!=null)us[e]=n}return n}var Qn=1,oo=2;function wn(e,t,n){let l=e.mode,o=e.series[t],r=l==2?e._data[t]:e._data,{scales:f,bbox:u}=e,_=r[0],p=l==2?r[1]:r[t],d=l==2?f[o.facets[0].scale]:f[e.series[0].scale],g=l==2?f[o.facets[1].scale]:f[o.scale],{left:v,top:m,width:k,height:E}=u,{valToPosH:b,valToPosV:M}=e;return d.ori==0?n(o,_,p,d,g,b,M,v,m,k,E,li,el,oi,Bs,qs):n(o,_,p,d,g,M,b,m,v,E,k,ii,tl,wo,$s,Ys)}function vo(e,t){let n=0,l=0,o=oe(e.bands,_o);for(let r=0;r<o.length;r++){let f=o[r];if(f.series[0]==t)n=f.dir;else if(f.series[1]==t)if(f.dir==1)l|=1;else l|=2}return[n,l==1?-1:l==2?1:l==3?2:0]}function Rc(e,t,n,l,o){let r=e.mode,f=e.series[t],u=r==2?f.facets[1].scale:f.scale,_=e.scales[u];return o==-1?_.min:o==1?_.max:_.distr==3?_.dir==1?_.min:_.max:0}function zt(e,t,n,l,o,r){return wn(e,t,(f,u,_,p,d,g,v,m,k,E,b)=>{let M=f.pxRound,w=p.dir*(p.ori==0?1:-1),C=p.ori==0?el:tl,x,q;if(w==1)x=n,q=l;else x=l,q=n;let O=M(g(u[x],p,E,m)),Y=M(v(_[x],d,b,k)),A=M(g(u[q],p,E,m)),U=M(v(r==1?d.max:d.min,d,b,k)),V=new Path2D(o);return C(V,A,U),C(V,O,U),C(V,O,Y),V})}function ni(e,t,n,l,o,r){let f=null;if(e.length>0){f=new Path2D;let u=t==0?oi:wo,_=n;for(let g=0;g<e.length;g++){let v=e[g];if(v[1]>v[0]){let m=v[0]-_;m>0&&u(f,_,l,m,l+r),_=v[1]}}let p=n+o-_,d=10;p>0&&u(f,_,l-d/2,p,l+r+d)}return f}function Vc(e,t,n){let l=e[e.length-1];if(l&&l[0]==t)l[1]=n;else e.push([t,n])}function yo(e,t,n,l,o,r,f){let u=[],_=e.length;for(let p=o==1?n:l;p>=n&&p<=l;p+=o)if(t[p]===null){let g=p,v=p;if(o==1)while(++p<=l&&t[p]===null)v=p;else while(--p>=n&&t[p]===null)v=p;let m=r(e[g]),k=v==g?m:r(e[v]),E=g-o;m=f<=0&&E>=0&&E<_?r(e[E]):m;let M=v+o;if(k=f>=0&&M>=0&&M<_?r(e[M]):k,k>=m)u.push([m,k])}return u}function cs(e){return e==0?ws:e==1?Oe:(t)=>dn(t,e)}function Us(e){let t=e==0?li:ii,n=e==0?(o,r,f,u,_,p)=>{o.arcTo(r,f,u,_,p)}:(o,r,f,u,_,p)=>{o.arcTo(f,r,_,u,p)},l=e==0?(o,r,f,u,_)=>{o.rect(r,f,u,_)}:(o,r,f,u,_)=>{o.rect(f,r,_,u)};return(o,r,f,u,_,p=0,d=0)=>{if(p==0&&d==0)l(o,r,f,u,_);else p=bt(p,u/2,_/2),d=bt(d,u/2,_/2),t(o,r+p,f),n(o,r+u,f,r+u,f+_,p),n(o,r+u,f+_,r,f+_,d),n(o,r,f+_,r,f,d),n(o,r,f,r+u,f,p),o.closePath()}}var li=(e,t,n)=>{e.moveTo(t,n)},ii=(e,t,n)=>{e.moveTo(n,t)},el=(e,t,n)=>{e.lineTo(t,n)},tl=(e,t,n)=>{e.lineTo(n,t)},oi=Us(0),wo=Us(1),Bs=(e,t,n,l,o,r)=>{e.arc(t,n,l,o,r)},$s=(e,t,n,l,o,r)=>{e.arc(n,t,l,o,r)},qs=(e,t,n,l,o,r,f)=>{e.bezierCurveTo(t,n,l,o,r,f)},Ys=(e,t,n,l,o,r,f)=>{e.bezierCurveTo(n,t,o,l,f,r)};function Ks(e){return(t,n,l,o,r)=>wn(t,n,(f,u,_,p,d,g,v,m,k,E,b)=>{let{pxRound:M,points:w}=f,C,x;if(p.ori==0)C=li,x=Bs;else C=ii,x=$s;let q=pe(w.width*se,3),O=(w.size-w.width)/2*se,Y=pe(O*2,3),A=new Path2D,U=new Path2D,{left:V,top:P,width:I,height:L}=t.bbox;oi(U,V-Y,P-Y,I+Y*2,L+Y*2);let K=(j)=>{if(_[j]!=null){let te=M(g(u[j],p,E,m)),G=M(v(_[j],d,b,k));C(A,te+O,G),x(A,te,G,O,0,Kl*2)}};if(r)r.forEach(K);else for(let j=l;j<=o;j++)K(j);return{stroke:q>0?A:null,fill:A,clip:U,flags:Qn|oo}})}function Js(e){return(t,n,l,o,r,f)=>{if(l!=o){if(r!=l&&f!=l)e(t,n,l);if(r!=o&&f!=o)e(t,n,o);e(t,n,f)}}}var Wc=Js(el),zc=Js(tl);function Zs(e){let t=oe(e?.alignGaps,0);return(n,l,o,r)=>wn(n,l,(f,u,_,p,d,g,v,m,k,E,b)=>{[o,r]=Ql(_,o,r);let M=f.pxRound,w=(L)=>M(g(L,p,E,m)),C=(L)=>M(v(L,d,b,k)),x,q;if(p.ori==0)x=el,q=Wc;else x=tl,q=zc;let O=p.dir*(p.ori==0?1:-1),Y={stroke:new Path2D,fill:null,clip:null,band:null,gaps:null,flags:Qn},A=Y.stroke,U=!1;if(r-o>=E*4){let L=(W)=>n.posToVal(W,p.key,!0),K=null,j=null,te,G,Ze,we=w(u[O==1?o:r]),le=w(u[o]),ce=w(u[r]),Q=L(O==1?le+1:ce-1);for(let W=O==1?o:r;W>=o&&W<=r;W+=O){let Ce=u[W],Se=(O==1?Ce<Q:Ce>Q)?we:w(Ce),fe=_[W];if(Se==we){if(fe!=null){if(G=fe,K==null)x(A,Se,C(G)),te=K=j=G;else if(G<K)K=G;else if(G>j)j=G}else if(fe===null)U=!0}else{if(K!=null)q(A,we,C(K),C(j),C(te),C(G));if(fe!=null)G=fe,x(A,Se,C(G)),K=j=te=G;else if(K=j=null,fe===null)U=!0;we=Se,Q=L(we+O)}}if(K!=null&&K!=j&&Ze!=we)q(A,we,C(K),C(j),C(te),C(G))}else for(let L=O==1?o:r;L>=o&&L<=r;L+=O){let K=_[L];if(K===null)U=!0;else if(K!=null)x(A,w(u[L]),C(K))}let[P,I]=vo(n,l);if(f.fill!=null||P!=0){let L=Y.fill=new Path2D(A),K=f.fillTo(n,l,f.min,f.max,P),j=C(K),te=w(u[o]),G=w(u[r]);if(O==-1)[G,te]=[te,G];x(L,G,j),x(L,te,j)}if(!f.spanGaps){let L=[];U&&L.push(...yo(u,_,o,r,O,w,t)),Y.gaps=L=f.gaps(n,l,o,r,L),Y.clip=ni(L,p.ori,m,k,E,b)}if(I!=0)Y.band=I==2?[zt(n,l,o,r,A,-1),zt(n,l,o,r,A,1)]:zt(n,l,o,r,A,I);return Y})}function Ic(e){let t=oe(e.align,1),n=oe(e.ascDesc,!1),l=oe(e.alignGaps,0),o=oe(e.extend,!1);return(r,f,u,_)=>wn(r,f,(p,d,g,v,m,k,E,b,M,w,C)=>{[u,_]=Ql(g,u,_);let x=p.pxRound,{left:q,width:O}=r.bbox,Y=(le)=>x(k(le,v,w,b)),A=(le)=>x(E(le,m,C,M)),U=v.ori==0?el:tl,V={stroke:new Path2D,fill:null,clip:null,band:null,gaps:null,flags:Qn},P=V.stroke,I=v.dir*(v.ori==0?1:-1),L=A(g[I==1?u:_]),K=Y(d[I==1?u:_]),j=K,te=K;if(o&&t==-1)te=q,U(P,te,L);U(P,K,L);for(let le=I==1?u:_;le>=u&&le<=_;le+=I){let ce=g[le];if(ce==null)continue;let Q=Y(d[le]),W=A(ce);if(t==1)U(P,Q,L);else U(P,j,W);U(P,Q,W),L=W,j=Q}let G=j;if(o&&t==1)G=q+O,U(P,G,L);let[Ze,we]=vo(r,f);if(p.fill!=null||Ze!=0){let le=V.fill=new Path2D(P),ce=p.fillTo(r,f,p.min,p.max,Ze),Q=A(ce);U(le,G,Q),U(le,te,Q)}if(!p.spanGaps){let le=[];le.push(...yo(d,g,u,_,I,Y,l));let ce=p.width*se/2,Q=n||t==1?ce:-ce,W=n||t==-1?-ce:ce;le.forEach((Ce)=>{Ce[0]+=Q,Ce[1]+=W}),V.gaps=le=p.gaps(r,f,u,_,le),V.clip=ni(le,v.ori,b,M,w,C)}if(we!=0)V.band=we==2?[zt(r,f,u,_,P,-1),zt(r,f,u,_,P,1)]:zt(r,f,u,_,P,we);return V})}function as(e,t,n,l,o,r,f=_e){if(e.length>1){let u=null;for(let _=0,p=1/0;_<e.length;_++)if(t[_]!==void 0){if(u!=null){let d=Ne(e[_]-e[u]);if(d<p)p=d,f=Ne(n(e[_],l,o,r)-n(e[u],l,o,r))}u=_}}return f}function Gc(e){e=e||yl;let t=oe(e.size,[0.6,_e,1]),n=e.align||0,l=e.gap||0,o=e.radius;o=o==null?[0,0]:typeof o=="number"?[o,0]:o;let r=ee(o),f=1-t[0],u=oe(t[1],_e),_=oe(t[2],1),p=oe(e.disp,yl),d=oe(e.each,(m)=>{}),{fill:g,stroke:v}=p;return(m,k,E,b)=>wn(m,k,(M,w,C,x,q,O,Y,A,U,V,P)=>{let I=M.pxRound,L=n,K=l*se,j=u*se,te=_*se,G,Ze;if(x.ori==0)[G,Ze]=r(m,k);else[Ze,G]=r(m,k);let we=x.dir*(x.ori==0?1:-1),le=x.ori==0?oi:wo,ce=x.ori==0?d:(F,he,Ae,bn,tn,Pt,nn)=>{d(F,he,Ae,tn,bn,nn,Pt)},Q=oe(m.bands,_o).find((F)=>F.series[0]==k),W=Q!=null?Q.dir:0,Ce=M.fillTo(m,k,M.min,M.max,W),Be=I(Y(Ce,q,P,U)),Se,fe,gt,et=V,be=I(M.width*se),Tt=!1,Ot=null,ut=null,It=null,Sn=null;if(g!=null&&(be==0||v!=null)){if(Tt=!0,Ot=g.values(m,k,E,b),ut=new Map,new Set(Ot).forEach((F)=>{if(F!=null)ut.set(F,new Path2D)}),be>0)It=v.values(m,k,E,b),Sn=new Map,new Set(It).forEach((F)=>{if(F!=null)Sn.set(F,new Path2D)})}let{x0:kn,size:nl}=p;if(kn!=null&&nl!=null){if(L=1,w=kn.values(m,k,E,b),kn.unit==2)w=w.map((Ae)=>m.posToVal(A+Ae*V,x.key,!0));let F=nl.values(m,k,E,b);if(nl.unit==2)fe=F[0]*V;else fe=O(F[0],x,V,A)-O(0,x,V,A);et=as(w,C,O,x,V,A,et),gt=et-fe+K}else et=as(w,C,O,x,V,A,et),gt=et*f+K,fe=et-gt;if(gt<1)gt=0;if(be>=fe/2)be=0;if(gt<5)I=ws;let Sl=gt>0,Xt=et-gt-(Sl?be:0);fe=I(no(Xt,te,j)),Se=(L==0?fe/2:L==we?0:fe)-L*we*((L==0?K/2:0)+(Sl?be/2:0));let $e={stroke:null,fill:null,clip:null,band:null,gaps:null,flags:0},xn=Tt?null:new Path2D,Nt=null;if(Q!=null)Nt=m.data[Q.series[1]];else{let{y0:F,y1:he}=p;if(F!=null&&he!=null)C=he.values(m,k,E,b),Nt=F.values(m,k,E,b)}let en=G*fe,Z=Ze*fe;for(let F=we==1?E:b;F>=E&&F<=b;F+=we){let he=C[F];if(he==null)continue;if(Nt!=null){let Qe=Nt[F]??0;if(he-Qe==0)continue;Be=Y(Qe,q,P,U)}let Ae=x.distr!=2||p!=null?w[F]:F,bn=O(Ae,x,V,A),tn=Y(oe(he,Ce),q,P,U),Pt=I(bn-Se),nn=I(Je(tn,Be)),tt=I(bt(tn,Be)),ct=nn-tt;if(he!=null){let Qe=he<0?Z:en,vt=he<0?en:Z;if(Tt){if(be>0&&It[F]!=null)le(Sn.get(It[F]),Pt,tt+st(be/2),fe,Je(0,ct-be),Qe,vt);if(Ot[F]!=null)le(ut.get(Ot[F]),Pt,tt+st(be/2),fe,Je(0,ct-be),Qe,vt)}else le(xn,Pt,tt+st(be/2),fe,Je(0,ct-be),Qe,vt);ce(m,k,F,Pt-be/2,tt,fe+be,ct)}}if(be>0)$e.stroke=Tt?Sn:xn;else if(!Tt)$e._fill=M.width==0?M._fill:M._stroke??M._fill,$e.width=0;return $e.fill=Tt?ut:xn,$e})}function jc(e,t){let n=oe(t?.alignGaps,0);return(l,o,r,f)=>wn(l,o,(u,_,p,d,g,v,m,k,E,b,M)=>{[r,f]=Ql(p,r,f);let w=u.pxRound,C=(G)=>w(v(G,d,b,k)),x=(G)=>w(m(G,g,M,E)),q,O,Y;if(d.ori==0)q=li,Y=el,O=qs;else q=ii,Y=tl,O=Ys;let A=d.dir*(d.ori==0?1:-1),U=C(_[A==1?r:f]),V=U,P=[],I=[];for(let G=A==1?r:f;G>=r&&G<=f;G+=A)if(p[G]!=null){let we=_[G],le=C(we);P.push(V=le),I.push(x(p[G]))}let L={stroke:e(P,I,q,Y,O,w),fill:null,clip:null,band:null,gaps:null,flags:Qn},K=L.stroke,[j,te]=vo(l,o);if(u.fill!=null||j!=0){let G=L.fill=new Path2D(K),Ze=u.fillTo(l,o,u.min,u.max,j),we=x(Ze);Y(G,V,we),Y(G,U,we)}if(!u.spanGaps){let G=[];G.push(...yo(_,p,r,f,A,C,n)),L.gaps=G=u.gaps(l,o,r,f,G),L.clip=ni(G,d.ori,k,E,b,M)}if(te!=0)L.band=te==2?[zt(l,o,r,f,K,-1),zt(l,o,r,f,K,1)]:zt(l,o,r,f,K,te);return L})}function Uc(e){return jc(Bc,e)}function Bc(e,t,n,l,o,r){let f=e.length;if(f<2)return null;let u=new Path2D;if(n(u,e[0],t[0]),f==2)l(u,e[1],t[1]);else{let _=Array(f),p=Array(f-1),d=Array(f-1),g=Array(f-1);for(let v=0;v<f-1;v++)d[v]=t[v+1]-t[v],g[v]=e[v+1]-e[v],p[v]=d[v]/g[v];_[0]=p[0];for(let v=1;v<f-1;v++)if(p[v]===0||p[v-1]===0||p[v-1]>0!==p[v]>0)_[v]=0;else if(_[v]=3*(g[v-1]+g[v])/((2*g[v]+g[v-1])/p[v-1]+(g[v]+2*g[v-1])/p[v]),!isFinite(_[v]))_[v]=0;_[f-1]=p[f-2];for(let v=0;v<f-1;v++)o(u,e[v]+g[v]/3,t[v]+_[v]*g[v]/3,e[v+1]-g[v]/3,t[v+1]-_[v+1]*g[v]/3,e[v+1],t[v+1])}return u}var ro=new Set;function _s(){for(let e of ro)e.syncRect(!0)}if(Xn)vn("resize",Yn,_s),vn("scroll",Yn,_s,!0),vn("dppxchange",Yn,()=>{Ue.pxRatio=se});var $c=Zs(),qc=Ks();function ps(e,t,n,l){return(l?[e[0],e[1]].concat(e.slice(2)):[e[0]].concat(e.slice(1))).map((r,f)=>so(r,f,t,n))}function Yc(e,t){return e.map((n,l)=>l==0?{}:Me({},t,n))}function so(e,t,n,l){return Me({},t==0?n:l,e)}function Qs(e,t,n){return t==null?Jn:[t,n]}var Kc=Qs;function Jc(e,t,n){return t==null?Jn:Jl(t,n,co,!0)}function Xs(e,t,n,l){return t==null?Jn:Xl(t,n,e.scales[l].log,!1)}var Zc=Xs;function ef(e,t,n,l){return t==null?Jn:uo(t,n,e.scales[l].log,!1)}var Qc=ef;function Xc(e,t,n,l,o){let r=Je(Br(e),Br(t)),f=t-e,u=xt(o/l*f,n);do{let _=n[u],p=l*_/f;if(p>=o&&r+(_<5?Qt.get(_):0)<=17)return[_,p]}while(++u<n.length);return[0,0]}function hs(e){let t,n;return e=e.replace(/(\\d+)px/,(l,o)=>(t=Oe((n=+o)*se))+"px"),[e,t,n]}function ea(e){if(e.show)[e.font,e.labelFont].forEach((t)=>{let n=pe(t[2]*se,1);t[0]=t[0].replace(/[0-9.]+px/,n+"px"),t[1]=n})}function Ue(e,t,n){let l={mode:oe(e.mode,1)},o=l.mode;function r(i,s,c,a){let h=s.valToPct(i);return a+c*(s.dir==-1?1-h:h)}function f(i,s,c,a){let h=s.valToPct(i);return a+c*(s.dir==-1?h:1-h)}function u(i,s,c,a){return s.ori==0?r(i,s,c,a):f(i,s,c,a)}l.valToPosH=r,l.valToPosV=f;let _=!1;l.status=0;let p=l.root=dt("uplot");if(e.id!=null)p.id=e.id;if(rt(p,e.class),e.title){let i=dt(_u,p);i.textContent=e.title}let d=kt("canvas"),g=l.ctx=d.getContext("2d"),v=dt(pu,p);vn("click",v,(i)=>{if(i.target===k)(de!=Hn||ke!=Fn)&&Ge.click(l,i)},!0);let m=l.under=dt(hu,v);v.appendChild(d);let k=l.over=dt(du,v);e=Zn(e);let E=+oe(e.pxAlign,1),b=cs(E);(e.plugins||[]).forEach((i)=>{if(i.opts)e=i.opts(l,e)||e});let M=e.ms||0.001,w=l.series=o==1?ps(e.series||[],ls,fs,!1):Yc(e.series||[null],ss),C=l.axes=ps(e.axes||[],ns,os,!0),x=l.scales={},q=l.bands=e.bands||[];q.forEach((i)=>{i.fill=ee(i.fill||null),i.dir=oe(i.dir,-1)});let O=o==2?w[1].facets[0].scale:w[0].scale,Y={axes:gf,series:_f},A=(e.drawOrder||["axes","series"]).map((i)=>Y[i]);function U(i){let s=i.distr==3?(c)=>Wt(c>0?c:i.clamp(l,c,i.min,i.max,i.key)):i.distr==4?(c)=>Yi(c,i.asinh):i.distr==100?(c)=>i.fwd(c):(c)=>c;return(c)=>{let a=s(c),{_min:h,_max:y}=i,S=y-h;return(a-h)/S}}function V(i){let s=x[i];if(s==null){let c=(e.scales||yl)[i]||yl;if(c.from!=null){V(c.from);let a=Me({},x[c.from],c,{key:i});a.valToPct=U(a),x[i]=a}else{s=x[i]=Me({},i==O?Gs:Fc,c),s.key=i;let a=s.time,h=s.range,y=Zt(h);if(i!=O||o==2&&!a){if(y&&(h[0]==null||h[1]==null))h={min:h[0]==null?Gr:{mode:1,hard:h[0],soft:h[0]},max:h[1]==null?Gr:{mode:1,hard:h[1],soft:h[1]}},y=!1;if(!y&&ti(h)){let S=h;h=(T,D,N)=>D==null?Jn:Jl(D,N,S)}}s.range=ee(h||(a?Kc:i==O?s.distr==3?Zc:s.distr==4?Qc:Qs:s.distr==3?Xs:s.distr==4?ef:Jc)),s.auto=ee(y?!1:s.auto),s.clamp=ee(s.clamp||Hc),s._min=s._max=null,s.valToPct=U(s)}}}if(V("x"),V("y"),o==1)w.forEach((i)=>{V(i.scale)});C.forEach((i)=>{V(i.scale)});for(let i in e.scales)V(i);let P=x[O],I=P.distr,L,K;if(P.ori==0)rt(p,cu),L=r,K=f;else rt(p,au),L=f,K=r;let j={};for(let i in x){let s=x[i];if(s.min!=null||s.max!=null)j[i]={min:s.min,max:s.max},s.min=s.max=null}let te=e.tzDate||((i)=>new Date(Oe(i/M))),G=e.fmtDate||po,Ze=M==1?fc(te):ac(te),we=Xr(te,Qr(M==1?sc:cc,G)),le=ts(te,es(pc,G)),ce=[],Q=l.legend=Me({},mc,e.legend),W=l.cursor=Me({},kc,{drag:{y:o==2}},e.cursor),Ce=Q.show,Be=W.show,Se=Q.markers;Q.idxs=ce,Se.width=ee(Se.width),Se.dash=ee(Se.dash),Se.stroke=ee(Se.stroke),Se.fill=ee(Se.fill);let fe,gt,et,be=[],Tt=[],Ot,ut=!1,It={};if(Q.live){let i=w[1]?w[1].values:null;ut=i!=null,Ot=ut?i(l,1,0):{_:0};for(let s in Ot)It[s]="--"}if(Ce)if(fe=kt("table",Su,p),et=kt("tbody",null,fe),Q.mount(l,fe),ut){gt=kt("thead",null,fe,et);let i=kt("tr",null,gt);kt("th",null,i);for(var Sn in Ot)kt("th",Hr,i).textContent=Sn}else rt(fe,xu),Q.live&&rt(fe,ku);let kn={show:!0},nl={show:!1};function Sl(i,s){if(s==0&&(ut||!Q.live||o==2))return Jn;let c=[],a=kt("tr",bu,et,et.childNodes[s]);if(rt(a,i.class),!i.show)rt(a,gn);let h=kt("th",null,a);if(Se.show){let T=dt(Tu,h);if(s>0){let D=Se.width(l,s);if(D)T.style.border=D+"px "+Se.dash(l,s)+" "+Se.stroke(l,s);T.style.background=Se.fill(l,s)}}let y=dt(Hr,h);if(i.label instanceof HTMLElement)y.appendChild(i.label);else y.textContent=i.label;if(s>0){if(!Se.show)y.style.color=i.width>0?Se.stroke(l,s):Se.fill(l,s);if($e("click",h,(T)=>{if(W._lock)return;on(T);let D=w.indexOf(i);if((T.ctrlKey||T.metaKey)!=Q.isolate){let N=w.some((H,R)=>R>0&&R!=D&&H.show);w.forEach((H,R)=>{R>0&&Dt(R,N?R==D?kn:nl:kn,!0,De.setSeries)})}else Dt(D,{show:!i.show},!0,De.setSeries)},!1),Pn)$e("mouseenter",h,(T)=>{if(W._lock)return;on(T),Dt(w.indexOf(i),Vn,!0,De.setSeries)},!1)}for(var S in Ot){let T=kt("td",Pu,a);T.textContent="--",c.push(T)}return[a,c]}let Xt=new Map;function $e(i,s,c,a=!0){let h=Xt.get(s)||{},y=W.bind[i](l,s,c,a);if(y)vn(i,s,h[i]=y),Xt.set(s,h)}function xn(i,s,c){let a=Xt.get(s)||{};for(let h in a)if(i==null||h==i)to(h,s,a[h]),delete a[h];if(i==null)Xt.delete(s)}let Nt=0,en=0,Z=0,F=0,he=0,Ae=0,bn=he,tn=Ae,Pt=Z,nn=F,tt=0,ct=0,Qe=0,vt=0;l.bbox={};let ri=!1,kl=!1,Tn=!1,ln=!1,xl=!1,at=!1;function si(i,s,c){if(c||(i!=l.width||s!=l.height))So(i,s);An(!1),Tn=!0,kl=!0,Ln()}function So(i,s){l.width=Nt=Z=i,l.height=en=F=s,he=Ae=0,of(),rf();let c=l.bbox;tt=c.left=dn(he*se,0.5),ct=c.top=dn(Ae*se,0.5),Qe=c.width=dn(Z*se,0.5),vt=c.height=dn(F*se,0.5)}let tf=3;function nf(){let i=!1,s=0;while(!i){s++;let c=df(s),a=mf(s);if(i=s==tf||c&&a,!i)So(l.width,l.height),kl=!0}}function lf({width:i,height:s}){si(i,s)}l.setSize=lf;function of(){let i=!1,s=!1,c=!1,a=!1;C.forEach((h,y)=>{if(h.show&&h._show){let{side:S,_size:T}=h,D=S%2,N=h.label!=null?h.labelSize:0,H=T+N;if(H>0)if(D)if(Z-=H,S==3)he+=H,a=!0;else c=!0;else if(F-=H,S==0)Ae+=H,i=!0;else s=!0}}),rn[0]=i,rn[1]=c,rn[2]=s,rn[3]=a,Z-=Gt[1]+Gt[3],he+=Gt[3],F-=Gt[2]+Gt[0],Ae+=Gt[0]}function rf(){let i=he+Z,s=Ae+F,c=he,a=Ae;function h(y,S){switch(y){case 1:return i+=S,i-S;case 2:return s+=S,s-S;case 3:return c-=S,c+S;case 0:return a-=S,a+S}}C.forEach((y,S)=>{if(y.show&&y._show){let T=y.side;if(y._pos=h(T,y._size),y.label!=null)y._lpos=h(T,y.labelSize)}})}if(W.dataIdx==null){let i=W.hover,s=i.skip=new Set(i.skip??[]);s.add(void 0);let c=i.prox=ee(i.prox),a=i.bias??=0;W.dataIdx=(h,y,S,T)=>{if(y==0)return S;let D=S,N=c(h,y,S,T)??_e,H=N>=0&&N<_e,R=P.ori==0?Z:F,J=W.left,re=t[0],ie=t[y];if(s.has(ie[S])){D=null;let X=null,B=null,z;if(a==0||a==-1){z=S;while(X==null&&z-- >0)if(!s.has(ie[z]))X=z}if(a==0||a==1){z=S;while(B==null&&z++<ie.length)if(!s.has(ie[z]))B=z}if(X!=null||B!=null)if(H){let ge=X==null?-1/0:L(re[X],P,R,0),Pe=B==null?1/0:L(re[B],P,R,0),ze=J-ge,ae=Pe-J;if(ze<=ae){if(ze<=N)D=X}else if(ae<=N)D=B}else D=B==null?X:X==null?B:S-X<=B-S?X:B}else if(H){if(Ne(J-L(re[S],P,R,0))>N)D=null}return D}}let on=(i)=>{W.event=i};W.idxs=ce,W._lock=!1;let je=W.points;je.show=ee(je.show),je.size=ee(je.size),je.stroke=ee(je.stroke),je.width=ee(je.width),je.fill=ee(je.fill);let Et=l.focus=Me({},e.focus||{alpha:0.3},W.focus),Pn=Et.prox>=0,En=Pn&&je.one,_t=[],Dn=[],Mn=[];function ko(i,s){let c=je.show(l,s);if(c instanceof HTMLElement)return rt(c,wu),rt(c,i.class),Lt(c,-10,-10,Z,F),k.insertBefore(c,_t[s]),c}function xo(i,s){if(o==1||s>0){let c=o==1&&x[i.scale].time,a=i.value;i.value=c?Yr(a)?ts(te,es(a,G)):a||le:a||Lc,i.label=i.label||(c?bc:xc)}if(En||s>0){i.width=i.width==null?1:i.width,i.paths=i.paths||$c||Fu,i.fillTo=ee(i.fillTo||Rc),i.pxAlign=+oe(i.pxAlign,E),i.pxRound=cs(i.pxAlign),i.stroke=ee(i.stroke||null),i.fill=ee(i.fill||null),i._stroke=i._fill=i._paths=i._focus=null;let c=Oc(Je(1,i.width),1),a=i.points=Me({},{size:c,width:Je(1,c*0.2),stroke:i.stroke,space:c*2,paths:qc,_stroke:null,_fill:null},i.points);a.show=ee(a.show),a.filter=ee(a.filter),a.fill=ee(a.fill),a.stroke=ee(a.stroke),a.paths=ee(a.paths),a.pxAlign=i.pxAlign}if(Ce){let c=Sl(i,s);be.splice(s,0,c[0]),Tt.splice(s,0,c[1]),Q.values.push(null)}if(Be){ce.splice(s,0,null);let c=null;if(En){if(s==0)c=ko(i,s)}else if(s>0)c=ko(i,s);_t.splice(s,0,c),Dn.splice(s,0,0),Mn.splice(s,0,0)}We("addSeries",s)}function sf(i,s){s=s==null?w.length:s,i=o==1?so(i,s,ls,fs):so(i,s,{},ss),w.splice(s,0,i),xo(w[s],s)}l.addSeries=sf;function ff(i){if(w.splice(i,1),Ce){Q.values.splice(i,1),Tt.splice(i,1);let s=be.splice(i,1)[0];xn(null,s.firstChild),s.remove()}if(Be)ce.splice(i,1),_t.splice(i,1)[0].remove(),Dn.splice(i,1),Mn.splice(i,1);We("delSeries",i)}l.delSeries=ff;let rn=[!1,!1,!1,!1];function uf(i,s){if(i._show=i.show,i.show){let c=i.side%2,a=x[i.scale];if(a==null)i.scale=c?w[1].scale:O,a=x[i.scale];let h=a.time;if(i.size=ee(i.size),i.space=ee(i.space),i.rotate=ee(i.rotate),Zt(i.incrs))i.incrs.forEach((S)=>{!Qt.has(S)&&Qt.set(S,xs(S))});i.incrs=ee(i.incrs||(a.distr==2?ic:h?M==1?rc:uc:mn)),i.splits=ee(i.splits||(h&&a.distr==1?Ze:a.distr==3?lo:a.distr==4?Ec:Pc)),i.stroke=ee(i.stroke),i.grid.stroke=ee(i.grid.stroke),i.ticks.stroke=ee(i.ticks.stroke),i.border.stroke=ee(i.border.stroke);let y=i.values;if(i.values=Zt(y)&&!Zt(y[0])?ee(y):h?Zt(y)?Xr(te,Qr(y,G)):Yr(y)?_c(te,y):y||we:y||Tc,i.filter=ee(i.filter||(a.distr>=3&&a.log==10?Cc:a.distr==3&&a.log==2?Ac:Ss)),i.font=hs(i.font),i.labelFont=hs(i.labelFont),i._size=i.size(l,null,s,0),i._space=i._rotate=i._incrs=i._found=i._splits=i._values=null,i._size>0)rn[s]=!0,i._el=dt(mu,v)}}function ll(i,s,c,a){let[h,y,S,T]=c,D=s%2,N=0;if(D==0&&(T||y))N=s==0&&!h||s==2&&!S?Oe(ns.size/3):0;if(D==1&&(h||S))N=s==1&&!y||s==3&&!T?Oe(os.size/2):0;return N}let bo=l.padding=(e.padding||[ll,ll,ll,ll]).map((i)=>ee(oe(i,ll))),Gt=l._padding=bo.map((i,s)=>i(l,s,rn,0)),Ie,He=null,Fe=null,bl=o==1?w[0].idxs:null,yt=null,il=!1;function To(i,s){if(t=i==null?[]:i,l.data=l._data=t,o==2){Ie=0;for(let c=1;c<w.length;c++)Ie+=t[c][0].length}else{if(t.length==0)l.data=l._data=t=[[]];yt=t[0],Ie=yt.length;let c=t;if(I==2){c=t.slice();let a=c[0]=Array(Ie);for(let h=0;h<Ie;h++)a[h]=h}l._data=t=c}if(An(!0),We("setData"),I==2)Tn=!0;if(s!==!1){let c=P;if(c.auto(l,il))fi();else Ut(O,c.min,c.max);ln=ln||W.left>=0,at=!0,Ln()}}l.setData=To;function fi(){il=!0;let i,s;if(o==1)if(Ie>0){if(He=bl[0]=0,Fe=bl[1]=Ie-1,i=t[0][He],s=t[0][Fe],I==2)i=He,s=Fe;else if(i==s)if(I==3)[i,s]=Xl(i,i,P.log,!1);else if(I==4)[i,s]=uo(i,i,P.log,!1);else if(P.time)s=i+Oe(86400/M);else[i,s]=Jl(i,s,co,!0)}else He=bl[0]=i=null,Fe=bl[1]=s=null;Ut(O,i,s)}let Tl,Cn,ui,ci,ai,_i,pi,hi,di,Xe;function Po(i,s,c,a,h,y){if(i??=Fr,c??=_o,a??="butt",h??=Fr,y??="round",i!=Tl)g.strokeStyle=Tl=i;if(h!=Cn)g.fillStyle=Cn=h;if(s!=ui)g.lineWidth=ui=s;if(y!=ai)g.lineJoin=ai=y;if(a!=_i)g.lineCap=_i=a;if(c!=ci)g.setLineDash(ci=c)}function Eo(i,s,c,a){if(s!=Cn)g.fillStyle=Cn=s;if(i!=pi)g.font=pi=i;if(c!=hi)g.textAlign=hi=c;if(a!=di)g.textBaseline=di=a}function mi(i,s,c,a,h=0){if(a.length>0&&i.auto(l,il)&&(s==null||s.min==null)){let y=oe(He,0),S=oe(Fe,a.length-1),T=c.min==null?Cu(a,y,S,h,i.distr==3):[c.min,c.max];i.min=bt(i.min,c.min=T[0]),i.max=Je(i.max,c.max=T[1])}}let Do={min:null,max:null};function cf(){for(let a in x){let h=x[a];if(j[a]==null&&(h.min==null||j[O]!=null&&h.auto(l,il)))j[a]=Do}for(let a in x){let h=x[a];if(j[a]==null&&h.from!=null&&j[h.from]!=null)j[a]=Do}if(j[O]!=null)An(!0);let i={};for(let a in j){let h=j[a];if(h!=null){let y=i[a]=Zn(x[a],Wu);if(h.min!=null)Me(y,h);else if(a!=O||o==2)if(Ie==0&&y.from==null){let S=y.range(l,null,null,a);y.min=S[0],y.max=S[1]}else y.min=_e,y.max=-_e}}if(Ie>0){w.forEach((a,h)=>{if(o==1){let y=a.scale,S=j[y];if(S==null)return;let T=i[y];if(h==0){let D=T.range(l,T.min,T.max,y);if(T.min=D[0],T.max=D[1],He=xt(T.min,t[0]),Fe=xt(T.max,t[0]),Fe-He>1){if(t[0][He]<T.min)He++;if(t[0][Fe]>T.max)Fe--}a.min=yt[He],a.max=yt[Fe]}else if(a.show&&a.auto)mi(T,S,a,t[h],a.sorted);a.idxs[0]=He,a.idxs[1]=Fe}else if(h>0){if(a.show&&a.auto){let[y,S]=a.facets,T=y.scale,D=S.scale,[N,H]=t[h],R=i[T],J=i[D];R!=null&&mi(R,j[T],y,N,y.sorted),J!=null&&mi(J,j[D],S,H,S.sorted),a.min=S.min,a.max=S.max}}});for(let a in i){let h=i[a],y=j[a];if(h.from==null&&(y==null||y.min==null)){let S=h.range(l,h.min==_e?null:h.min,h.max==-_e?null:h.max,a);h.min=S[0],h.max=S[1]}}}for(let a in i){let h=i[a];if(h.from!=null){let y=i[h.from];if(y.min==null)h.min=h.max=null;else{let S=h.range(l,y.min,y.max,a);h.min=S[0],h.max=S[1]}}}let s={},c=!1;for(let a in i){let h=i[a],y=x[a];if(y.min!=h.min||y.max!=h.max){y.min=h.min,y.max=h.max;let S=y.distr;y._min=S==3?Wt(y.min):S==4?Yi(y.min,y.asinh):S==100?y.fwd(y.min):y.min,y._max=S==3?Wt(y.max):S==4?Yi(y.max,y.asinh):S==100?y.fwd(y.max):y.max,s[a]=c=!0}}if(c){w.forEach((a,h)=>{if(o==2){if(h>0&&s.y)a._paths=null}else if(s[a.scale])a._paths=null});for(let a in s)Tn=!0,We("setScale",a);if(Be&&W.left>=0)ln=at=!0}for(let a in j)j[a]=null}function af(i){let s=no(He-1,0,Ie-1),c=no(Fe+1,0,Ie-1);while(i[s]==null&&s>0)s--;while(i[c]==null&&c<Ie-1)c++;return[s,c]}function _f(){if(Ie>0){let i=w.some((s)=>s._focus)&&Xe!=Et.alpha;if(i)g.globalAlpha=Xe=Et.alpha;if(w.forEach((s,c)=>{if(c>0&&s.show){if(Mo(c,!1),Mo(c,!0),s._paths==null){let a=Xe;if(Xe!=s.alpha)g.globalAlpha=Xe=s.alpha;let h=o==2?[0,t[c][0].length-1]:af(t[c]);if(s._paths=s.paths(l,c,h[0],h[1]),Xe!=a)g.globalAlpha=Xe=a}}}),w.forEach((s,c)=>{if(c>0&&s.show){let a=Xe;if(Xe!=s.alpha)g.globalAlpha=Xe=s.alpha;s._paths!=null&&Co(c,!1);{let h=s._paths!=null?s._paths.gaps:null,y=s.points.show(l,c,He,Fe,h),S=s.points.filter(l,c,y,h);if(y||S)s.points._paths=s.points.paths(l,c,He,Fe,S),Co(c,!0)}if(Xe!=a)g.globalAlpha=Xe=a;We("drawSeries",c)}}),i)g.globalAlpha=Xe=1}}function Mo(i,s){let c=s?w[i].points:w[i];c._stroke=c.stroke(l,i),c._fill=c.fill(l,i)}function Co(i,s){let c=s?w[i].points:w[i],{stroke:a,fill:h,clip:y,flags:S,_stroke:T=c._stroke,_fill:D=c._fill,_width:N=c.width}=c._paths;N=pe(N*se,3);let H=null,R=N%2/2;if(s&&D==null)D=N>0?"#fff":T;let J=c.pxAlign==1&&R>0;if(J&&g.translate(R,R),!s){let re=tt-N/2,ie=ct-N/2,X=Qe+N,B=vt+N;H=new Path2D,H.rect(re,ie,X,B)}if(s)gi(T,N,c.dash,c.cap,D,a,h,S,y);else pf(i,T,N,c.dash,c.cap,D,a,h,S,H,y);J&&g.translate(-R,-R)}function pf(i,s,c,a,h,y,S,T,D,N,H){let R=!1;if(D!=0&&q.forEach((J,re)=>{if(J.series[0]==i){let ie=w[J.series[1]],X=t[J.series[1]],B=(ie._paths||yl).band;if(Zt(B))B=J.dir==1?B[0]:B[1];let z,ge=null;if(ie.show&&B&&Lu(X,He,Fe))ge=J.fill(l,re)||y,z=ie._paths.clip;else B=null;gi(s,c,a,h,ge,S,T,D,N,H,z,B),R=!0}}),!R)gi(s,c,a,h,y,S,T,D,N,H)}let Ao=Qn|oo;function gi(i,s,c,a,h,y,S,T,D,N,H,R){if(Po(i,s,c,a,h),D||N||R)g.save(),D&&g.clip(D),N&&g.clip(N);if(R){if((T&Ao)==Ao)g.clip(R),H&&g.clip(H),El(h,S),Pl(i,y,s);else if(T&oo)El(h,S),g.clip(R),Pl(i,y,s);else if(T&Qn)g.save(),g.clip(R),H&&g.clip(H),El(h,S),g.restore(),Pl(i,y,s)}else El(h,S),Pl(i,y,s);if(D||N||R)g.restore()}function Pl(i,s,c){if(c>0)if(s instanceof Map)s.forEach((a,h)=>{g.strokeStyle=Tl=h,g.stroke(a)});else s!=null&&i&&g.stroke(s)}function El(i,s){if(s instanceof Map)s.forEach((c,a)=>{g.fillStyle=Cn=a,g.fill(c)});else s!=null&&i&&g.fill(s)}function hf(i,s,c,a){let h=C[i],y;if(a<=0)y=[0,0];else{let S=h._space=h.space(l,i,s,c,a),T=h._incrs=h.incrs(l,i,s,c,a,S);y=Xc(s,c,T,a,S)}return h._found=y}function vi(i,s,c,a,h,y,S,T,D,N){let H=S%2/2;E==1&&g.translate(H,H),Po(T,S,D,N,T),g.beginPath();let R,J,re,ie,X=h+(a==0||a==3?-y:y);if(c==0)J=h,ie=X;else R=h,re=X;for(let B=0;B<i.length;B++)if(s[B]!=null){if(c==0)R=re=i[B];else J=ie=i[B];g.moveTo(R,J),g.lineTo(re,ie)}g.stroke(),E==1&&g.translate(-H,-H)}function df(i){let s=!0;return C.forEach((c,a)=>{if(!c.show)return;let h=x[c.scale];if(h.min==null){if(c._show)s=!1,c._show=!1,An(!1);return}else if(!c._show)s=!1,c._show=!0,An(!1);let y=c.side,S=y%2,{min:T,max:D}=h,[N,H]=hf(a,T,D,S==0?Z:F);if(H==0)return;let R=h.distr==2,J=c._splits=c.splits(l,a,T,D,N,H,R),re=h.distr==2?J.map((z)=>yt[z]):J,ie=h.distr==2?yt[J[1]]-yt[J[0]]:N,X=c._values=c.values(l,c.filter(l,re,a,H,ie),a,H,ie);c._rotate=y==2?c.rotate(l,X,a,H):0;let B=c._size;if(c._size=mt(c.size(l,X,a,i)),B!=null&&c._size!=B)s=!1}),s}function mf(i){let s=!0;return bo.forEach((c,a)=>{let h=c(l,a,rn,i);if(h!=Gt[a])s=!1;Gt[a]=h}),s}function gf(){for(let i=0;i<C.length;i++){let s=C[i];if(!s.show||!s._show)continue;let c=s.side,a=c%2,h,y,S=s.stroke(l,i),T=c==0||c==3?-1:1,[D,N]=s._found;if(s.label!=null){let Ye=s.labelGap*T,it=Oe((s._lpos+Ye)*se);if(Eo(s.labelFont[0],S,"center",c==2?"top":"bottom"),g.save(),a==1)h=y=0,g.translate(it,Oe(ct+vt/2)),g.rotate((c==3?-Kl:Kl)/2);else h=Oe(tt+Qe/2),y=it;let un=ys(s.label)?s.label(l,i,D,N):s.label;g.fillText(un,h,y),g.restore()}if(N==0)continue;let H=x[s.scale],R=a==0?Qe:vt,J=a==0?tt:ct,re=s._splits,ie=H.distr==2?re.map((Ye)=>yt[Ye]):re,X=H.distr==2?yt[re[1]]-yt[re[0]]:D,{ticks:B,border:z}=s,ge=B.show?B.size:0,Pe=Oe(ge*se),ze=Oe((s.alignTo==2?s._size-ge-s.gap:s.gap)*se),ae=s._rotate*-Kl/180,Ee=b(s._pos*se),nt=(Pe+ze)*T,qe=Ee+nt;y=a==0?qe:0,h=a==1?qe:0;let pt=s.font[0],wt=s.align==1?"left":s.align==2?"right":ae>0?"left":ae<0?"right":a==0?"center":c==3?"right":"left",Ct=ae||a==1?"middle":c==2?"top":"bottom";Eo(pt,S,wt,Ct);let lt=s.font[1]*s.lineGap,ht=re.map((Ye)=>b(u(Ye,H,R,J))),St=s._values;for(let Ye=0;Ye<St.length;Ye++){let it=St[Ye];if(it!=null){if(a==0)h=ht[Ye];else y=ht[Ye];it=""+it;let un=it.indexOf(\`
+\`)==-1?[it]:it.split(/\\n/gm);for(let Ke=0;Ke<un.length;Ke++){let Jo=un[Ke];if(ae)g.save(),g.translate(h,y+Ke*lt),g.rotate(ae),g.fillText(Jo,0,0),g.restore();else g.fillText(Jo,h,y+Ke*lt)}}}if(B.show)vi(ht,B.filter(l,ie,i,N,X),a,c,Ee,Pe,pe(B.width*se,3),B.stroke(l,i),B.dash,B.cap);let At=s.grid;if(At.show)vi(ht,At.filter(l,ie,i,N,X),a,a==0?2:1,a==0?ct:tt,a==0?vt:Qe,pe(At.width*se,3),At.stroke(l,i),At.dash,At.cap);if(z.show)vi([Ee],[1],a==0?1:0,a==0?1:2,a==1?ct:tt,a==1?vt:Qe,pe(z.width*se,3),z.stroke(l,i),z.dash,z.cap)}We("drawAxes")}function An(i){w.forEach((s,c)=>{if(c>0){if(s._paths=null,i)if(o==1)s.min=null,s.max=null;else s.facets.forEach((a)=>{a.min=null,a.max=null})}})}let Dl=!1,yi=!1,ol=[];function vf(){yi=!1;for(let i=0;i<ol.length;i++)We(...ol[i]);ol.length=0}function Ln(){if(!Dl)$u(Lo),Dl=!0}function yf(i,s=!1){if(Dl=!0,yi=s,i(l),Lo(),s&&ol.length>0)queueMicrotask(vf)}l.batch=yf;function Lo(){if(ri)cf(),ri=!1;if(Tn)nf(),Tn=!1;if(kl){if(ye(m,"left",he),ye(m,"top",Ae),ye(m,"width",Z),ye(m,"height",F),ye(k,"left",he),ye(k,"top",Ae),ye(k,"width",Z),ye(k,"height",F),ye(v,"width",Nt),ye(v,"height",en),d.width=Oe(Nt*se),d.height=Oe(en*se),C.forEach(({_el:i,_show:s,_size:c,_pos:a,side:h})=>{if(i!=null)if(s){let y=h===3||h===0?c:0,S=h%2==1;ye(i,S?"left":"top",a-y),ye(i,S?"width":"height",c),ye(i,S?"top":"left",S?Ae:he),ye(i,S?"height":"width",S?F:Z),eo(i,gn)}else rt(i,gn)}),Tl=Cn=ui=ai=_i=pi=hi=di=ci=null,Xe=1,fl(!0),he!=bn||Ae!=tn||Z!=Pt||F!=nn){An(!1);let i=Z/Pt,s=F/nn;if(Be&&!ln&&W.left>=0){W.left*=i,W.top*=s,On&&Lt(On,Oe(W.left),0,Z,F),Nn&&Lt(Nn,0,Oe(W.top),Z,F);for(let c=0;c<_t.length;c++){let a=_t[c];if(a!=null)Dn[c]*=i,Mn[c]*=s,Lt(a,mt(Dn[c]),mt(Mn[c]),Z,F)}}if(me.show&&!xl&&me.left>=0&&me.width>0){me.left*=i,me.width*=i,me.top*=s,me.height*=s;for(let c in Ti)ye(Rn,c,me[c])}bn=he,tn=Ae,Pt=Z,nn=F}We("setSize"),kl=!1}if(Nt>0&&en>0)g.clearRect(0,0,d.width,d.height),We("drawClear"),A.forEach((i)=>i()),We("draw");if(me.show&&xl)Ml(me),xl=!1;if(Be&&ln)fn(null,!0,!1),ln=!1;if(Q.show&&Q.live&&at)xi(),at=!1;if(!_)_=!0,l.status=1,We("ready");il=!1,Dl=!1}l.redraw=(i,s)=>{if(Tn=s||!1,i!==!1)Ut(O,P.min,P.max);else Ln()};function wi(i,s){let c=x[i];if(c.from==null){if(Ie==0){let a=c.range(l,s.min,s.max,i);s.min=a[0],s.max=a[1]}if(s.min>s.max){let a=s.min;s.min=s.max,s.max=a}if(Ie>1&&s.min!=null&&s.max!=null&&s.max-s.min<0.0000000000000001)return;if(i==O){if(c.distr==2&&Ie>0){if(s.min=xt(s.min,t[0]),s.max=xt(s.max,t[0]),s.min==s.max)s.max++}}j[i]=s,ri=!0,Ln()}}l.setScale=wi;let Si,ki,On,Nn,Oo,No,Hn,Fn,Ho,Fo,de,ke,jt=!1,Ge=W.drag,{x:Re,y:Ve}=Ge;if(Be){if(W.x)Si=dt(vu,k);if(W.y)ki=dt(yu,k);if(P.ori==0)On=Si,Nn=ki;else On=ki,Nn=Si;de=W.left,ke=W.top}let me=l.select=Me({show:!0,over:!0,left:0,width:0,top:0,height:0},e.select),Rn=me.show?dt(gu,me.over?k:m):null;function Ml(i,s){if(me.show){for(let c in i)if(me[c]=i[c],c in Ti)ye(Rn,c,i[c]);s!==!1&&We("setSelect")}}l.setSelect=Ml;function wf(i){if(w[i].show)Ce&&eo(be[i],gn);else if(Ce&&rt(be[i],gn),Be){let c=En?_t[0]:_t[i];c!=null&&Lt(c,-10,-10,Z,F)}}function Ut(i,s,c){wi(i,{min:s,max:c})}function Dt(i,s,c,a){if(s.focus!=null)Tf(i);if(s.show!=null)w.forEach((h,y)=>{if(y>0&&(i==y||i==null)){if(h.show=s.show,wf(y),o==2)Ut(h.facets[0].scale,null,null),Ut(h.facets[1].scale,null,null);else Ut(h.scale,null,null);Ln()}});c!==!1&&We("setSeries",i,s),a&&ul("setSeries",l,i,s)}l.setSeries=Dt;function Sf(i,s){Me(q[i],s)}function kf(i,s){i.fill=ee(i.fill||null),i.dir=oe(i.dir,-1),s=s==null?q.length:s,q.splice(s,0,i)}function xf(i){if(i==null)q.length=0;else q.splice(i,1)}l.addBand=kf,l.setBand=Sf,l.delBand=xf;function bf(i,s){if(w[i].alpha=s,Be&&_t[i]!=null)_t[i].style.opacity=s;if(Ce&&be[i])be[i].style.opacity=s}let Ht,Bt,sn,Vn={focus:!0};function Tf(i){if(i!=sn){let s=i==null,c=Et.alpha!=1;w.forEach((a,h)=>{if(o==1||h>0){let y=s||h==0||h==i;a._focus=s?null:y,c&&bf(h,y?1:Et.alpha)}}),sn=i,c&&Ln()}}if(Ce&&Pn)$e("mouseleave",fe,(i)=>{if(W._lock)return;if(on(i),sn!=null)Dt(null,Vn,!0,De.setSeries)});function Mt(i,s,c){let a=x[s];if(c)i=i/se-(a.ori==1?Ae:he);let h=Z;if(a.ori==1)h=F,i=h-i;if(a.dir==-1)i=h-i;let{_min:y,_max:S}=a,T=i/h,D=y+(S-y)*T,N=a.distr;return N==3?Kn(10,D):N==4?Nu(D,a.asinh):N==100?a.bwd(D):D}function Pf(i,s){let c=Mt(i,O,s);return xt(c,t[0],He,Fe)}l.valToIdx=(i)=>xt(i,t[0]),l.posToIdx=Pf,l.posToVal=Mt,l.valToPos=(i,s,c)=>x[s].ori==0?r(i,x[s],c?Qe:Z,c?tt:0):f(i,x[s],c?vt:F,c?ct:0),l.setCursor=(i,s,c)=>{de=i.left,ke=i.top,fn(null,s,c)};function Ro(i,s){ye(Rn,"left",me.left=i),ye(Rn,"width",me.width=s)}function Vo(i,s){ye(Rn,"top",me.top=i),ye(Rn,"height",me.height=s)}let rl=P.ori==0?Ro:Vo,sl=P.ori==1?Ro:Vo;function Ef(){if(Ce&&Q.live)for(let i=o==2?1:0;i<w.length;i++){if(i==0&&ut)continue;let s=Q.values[i],c=0;for(let a in s)Tt[i][c++].firstChild.nodeValue=s[a]}}function xi(i,s){if(i!=null){if(i.idxs)i.idxs.forEach((c,a)=>{ce[a]=c});else if(!Vu(i.idx))ce.fill(i.idx);Q.idx=ce[0]}if(Ce&&Q.live){for(let c=0;c<w.length;c++)if(c>0||o==1&&!ut)Df(c,ce[c]);Ef()}at=!1,s!==!1&&We("setLegend")}l.setLegend=xi;function Df(i,s){let c=w[i],a=i==0&&I==2?yt:t[i],h;if(ut)h=c.values(l,i,s)??It;else h=c.value(l,s==null?null:a[s],i,s),h=h==null?It:{_:h};Q.values[i]=h}function fn(i,s,c){if(Ho=de,Fo=ke,[de,ke]=W.move(l,de,ke),W.left=de,W.top=ke,Be)On&&Lt(On,Oe(de),0,Z,F),Nn&&Lt(Nn,0,Oe(ke),Z,F);let a,h=He>Fe;Ht=_e,Bt=null;let y=P.ori==0?Z:F,S=P.ori==1?Z:F;if(de<0||Ie==0||h){a=W.idx=null;for(let T=0;T<w.length;T++){let D=_t[T];D!=null&&Lt(D,-10,-10,Z,F)}if(Pn)Dt(null,Vn,!0,i==null&&De.setSeries);if(Q.live)ce.fill(a),at=!0}else{let T,D,N;if(o==1)T=P.ori==0?de:ke,D=Mt(T,O),a=W.idx=xt(D,t[0],He,Fe),N=L(t[0][a],P,y,0);let H=-10,R=-10,J=0,re=0,ie=!0,X="",B="";for(let z=o==2?1:0;z<w.length;z++){let ge=w[z],Pe=ce[z],ze=Pe==null?null:o==1?t[z][Pe]:t[z][1][Pe],ae=W.dataIdx(l,z,a,D),Ee=ae==null?null:o==1?t[z][ae]:t[z][1][ae];if(at=at||Ee!=ze||ae!=Pe,ce[z]=ae,z>0&&ge.show){let nt=ae==null?-10:ae==a?N:L(o==1?t[0][ae]:t[z][0][ae],P,y,0),qe=Ee==null?-10:K(Ee,o==1?x[ge.scale]:x[ge.facets[1].scale],S,0);if(Pn&&Ee!=null){let pt=P.ori==1?de:ke,wt=Ne(Et.dist(l,z,ae,qe,pt));if(wt<Ht){let Ct=Et.bias;if(Ct!=0){let lt=Mt(pt,ge.scale),ht=Ee>=0?1:-1,St=lt>=0?1:-1;if(St==ht&&(St==1?Ct==1?Ee>=lt:Ee<=lt:Ct==1?Ee<=lt:Ee>=lt))Ht=wt,Bt=z}else Ht=wt,Bt=z}}if(at||En){let pt,wt;if(P.ori==0)pt=nt,wt=qe;else pt=qe,wt=nt;let Ct,lt,ht,St,At,Ye,it=!0,un=je.bbox;if(un!=null){it=!1;let Ke=un(l,z);ht=Ke.left,St=Ke.top,Ct=Ke.width,lt=Ke.height}else ht=pt,St=wt,Ct=lt=je.size(l,z);if(Ye=je.fill(l,z),At=je.stroke(l,z),En){if(z==Bt&&Ht<=Et.prox)H=ht,R=St,J=Ct,re=lt,ie=it,X=Ye,B=At}else{let Ke=_t[z];if(Ke!=null)Dn[z]=ht,Mn[z]=St,Ir(Ke,Ct,lt,it),Wr(Ke,Ye,At),Lt(Ke,mt(ht),mt(St),Z,F)}}}}if(En){let z=Et.prox,ge=sn==null?Ht<=z:Ht>z||Bt!=sn;if(at||ge){let Pe=_t[0];if(Pe!=null)Dn[0]=H,Mn[0]=R,Ir(Pe,J,re,ie),Wr(Pe,X,B),Lt(Pe,mt(H),mt(R),Z,F)}}}if(me.show&&jt)if(i!=null){let[T,D]=De.scales,[N,H]=De.match,[R,J]=i.cursor.sync.scales,re=i.cursor.drag;if(Re=re._x,Ve=re._y,Re||Ve){let{left:ie,top:X,width:B,height:z}=i.select,ge=i.scales[R].ori,Pe=i.posToVal,ze,ae,Ee,nt,qe,pt=T!=null&&N(T,R),wt=D!=null&&H(D,J);if(pt&&Re){if(ge==0)ze=ie,ae=B;else ze=X,ae=z;Ee=x[T],nt=L(Pe(ze,R),Ee,y,0),qe=L(Pe(ze+ae,R),Ee,y,0),rl(bt(nt,qe),Ne(qe-nt))}else rl(0,y);if(wt&&Ve){if(ge==1)ze=ie,ae=B;else ze=X,ae=z;Ee=x[D],nt=K(Pe(ze,J),Ee,S,0),qe=K(Pe(ze+ae,J),Ee,S,0),sl(bt(nt,qe),Ne(qe-nt))}else sl(0,S)}else Pi()}else{let T=Ne(Ho-Oo),D=Ne(Fo-No);if(P.ori==1){let J=T;T=D,D=J}Re=Ge.x&&T>=Ge.dist,Ve=Ge.y&&D>=Ge.dist;let N=Ge.uni;if(N!=null){if(Re&&Ve){if(Re=T>=N,Ve=D>=N,!Re&&!Ve)if(D>T)Ve=!0;else Re=!0}}else if(Ge.x&&Ge.y&&(Re||Ve))Re=Ve=!0;let H,R;if(Re){if(P.ori==0)H=Hn,R=de;else H=Fn,R=ke;if(rl(bt(H,R),Ne(R-H)),!Ve)sl(0,S)}if(Ve){if(P.ori==1)H=Hn,R=de;else H=Fn,R=ke;if(sl(bt(H,R),Ne(R-H)),!Re)rl(0,y)}if(!Re&&!Ve)rl(0,0),sl(0,0)}if(Ge._x=Re,Ge._y=Ve,i==null){if(c){if(Ko!=null){let[T,D]=De.scales;De.values[0]=T!=null?Mt(P.ori==0?de:ke,T):null,De.values[1]=D!=null?Mt(P.ori==1?de:ke,D):null}ul("mousemove",l,de,ke,Z,F,a)}if(Pn){let T=c&&De.setSeries,D=Et.prox;if(sn==null){if(Ht<=D)Dt(Bt,Vn,!0,T)}else if(Ht>D)Dt(null,Vn,!0,T);else if(Bt!=sn)Dt(Bt,Vn,!0,T)}}if(at)Q.idx=a,xi();s!==!1&&We("setCursor")}let $t=null;Object.defineProperty(l,"rect",{get(){if($t==null)fl(!1);return $t}});function fl(i=!1){if(i)$t=null;else $t=k.getBoundingClientRect(),We("syncRect",$t)}function Wo(i,s,c,a,h,y,S){if(W._lock)return;if(jt&&i!=null&&i.movementX==0&&i.movementY==0)return;if(bi(i,s,c,a,h,y,S,!1,i!=null),i!=null)fn(null,!0,!0);else fn(s,!0,!1)}function bi(i,s,c,a,h,y,S,T,D){if($t==null)fl(!1);if(on(i),i!=null)c=i.clientX-$t.left,a=i.clientY-$t.top;else{if(c<0||a<0){de=-10,ke=-10;return}let[N,H]=De.scales,R=s.cursor.sync,[J,re]=R.values,[ie,X]=R.scales,[B,z]=De.match,ge=s.axes[0].side%2==1,Pe=P.ori==0?Z:F,ze=P.ori==1?Z:F,ae=ge?y:h,Ee=ge?h:y,nt=ge?a:c,qe=ge?c:a;if(ie!=null)c=B(N,ie)?u(J,x[N],Pe,0):-10;else c=Pe*(nt/ae);if(X!=null)a=z(H,X)?u(re,x[H],ze,0):-10;else a=ze*(qe/Ee);if(P.ori==1){let pt=c;c=a,a=pt}}if(D&&(s==null||s.cursor.event.type=="mousemove")){if(c<=1||c>=Z-1)c=dn(c,Z);if(a<=1||a>=F-1)a=dn(a,F)}if(T)Oo=c,No=a,[Hn,Fn]=W.move(l,c,a);else de=c,ke=a}let Ti={width:0,height:0,left:0,top:0};function Pi(){Ml(Ti,!1)}let zo,Io,Go,jo;function Uo(i,s,c,a,h,y,S){if(jt=!0,Re=Ve=Ge._x=Ge._y=!1,bi(i,s,c,a,h,y,S,!0,!1),i!=null)$e("mouseup",Qi,Bo,!1),ul("mousedown",l,Hn,Fn,Z,F,null);let{left:T,top:D,width:N,height:H}=me;zo=T,Io=D,Go=N,jo=H}function Bo(i,s,c,a,h,y,S){jt=Ge._x=Ge._y=!1,bi(i,s,c,a,h,y,S,!1,!0);let{left:T,top:D,width:N,height:H}=me,R=N>0||H>0,J=zo!=T||Io!=D||Go!=N||jo!=H;if(R&&J&&Ml(me),Ge.setScale&&R&&J){let re=T,ie=N,X=D,B=H;if(P.ori==1)re=D,ie=H,X=T,B=N;if(Re)Ut(O,Mt(re,O),Mt(re+ie,O));if(Ve)for(let z in x){let ge=x[z];if(z!=O&&ge.from==null&&ge.min!=_e)Ut(z,Mt(X+B,z),Mt(X,z))}Pi()}else if(W.lock)W._lock=!W._lock,fn(s,!0,i!=null);if(i!=null)xn("mouseup",Qi),ul("mouseup",l,de,ke,Z,F,null)}function Mf(i,s,c,a,h,y,S){if(W._lock)return;on(i);let T=jt;if(jt){let D=!0,N=!0,H=10,R,J;if(P.ori==0)R=Re,J=Ve;else R=Ve,J=Re;if(R&&J)D=de<=H||de>=Z-H,N=ke<=H||ke>=F-H;if(R&&D)de=de<Hn?0:Z;if(J&&N)ke=ke<Fn?0:F;fn(null,!0,!0),jt=!1}if(de=-10,ke=-10,ce.fill(null),fn(null,!0,!0),T)jt=T}function $o(i,s,c,a,h,y,S){if(W._lock)return;if(on(i),fi(),Pi(),i!=null)ul("dblclick",l,de,ke,Z,F,null)}function qo(){C.forEach(ea),si(l.width,l.height,!0)}vn("dppxchange",Yn,qo);let Wn={};if(Wn.mousedown=Uo,Wn.mousemove=Wo,Wn.mouseup=Bo,Wn.dblclick=$o,Wn.setSeries=(i,s,c,a)=>{let h=De.match[2];c=h(l,s,c),c!=-1&&Dt(c,a,!0,!1)},Be)$e("mousedown",k,Uo),$e("mousemove",k,Wo),$e("mouseenter",k,(i)=>{on(i),fl(!1)}),$e("mouseleave",k,Mf),$e("dblclick",k,$o),ro.add(l),l.syncRect=fl;let Cl=l.hooks=e.hooks||{};function We(i,s,c){if(yi)ol.push([i,s,c]);else if(i in Cl)Cl[i].forEach((a)=>{a.call(null,l,s,c)})}(e.plugins||[]).forEach((i)=>{for(let s in i.hooks)Cl[s]=(Cl[s]||[]).concat(i.hooks[s])});let Yo=(i,s,c)=>c,De=Me({key:null,setSeries:!1,filters:{pub:$r,sub:$r},scales:[O,w[1]?w[1].scale:null],match:[qr,qr,Yo],values:[null,null]},W.sync);if(De.match.length==2)De.match.push(Yo);W.sync=De;let Ko=De.key,Ei=js(Ko);function ul(i,s,c,a,h,y,S){if(De.filters.pub(i,s,c,a,h,y,S))Ei.pub(i,s,c,a,h,y,S)}Ei.sub(l);function Cf(i,s,c,a,h,y,S){if(De.filters.sub(i,s,c,a,h,y,S))Wn[i](null,s,c,a,h,y,S)}l.pub=Cf;function Af(){Ei.unsub(l),ro.delete(l),Xt.clear(),to("dppxchange",Yn,qo),p.remove(),fe?.remove(),We("destroy")}l.destroy=Af;function Di(){if(We("init",e,t),To(t||e.data,!1),j[O])wi(O,j[O]);else fi();xl=me.show&&(me.width>0||me.height>0),ln=at=!0,si(e.width,e.height)}if(w.forEach(xo),C.forEach(uf),n)if(n instanceof HTMLElement)n.appendChild(p),Di();else n(l,Di);else Di();return l}Ue.assign=Me;Ue.fmtNum=ao;Ue.rangeNum=Jl;Ue.rangeLog=Xl;Ue.rangeAsinh=uo;Ue.orient=wn;Ue.pxRatio=se;Ue.join=Bu;Ue.fmtDate=po,Ue.tzDate=nc;Ue.sync=js;{Ue.addGap=Vc,Ue.clipGaps=ni;let e=Ue.paths={points:Ks};e.linear=Zs,e.stepped=Ic,e.bars=Gc,e.spline=Uc}export{zn as Component,Ft as Fragment,Le as Signal,$i as action,Gn as batch,ta as cloneElement,pl as computed,ia as createContext,nr as createElement,Zf as createModel,oa as createPortal,na as createRef,Ue as default,Or as diffLines,Jt as effect,nr as h,la as hydrate,Li as isValidElement,Nr as jsx,Nr as jsxs,ne as options,zf as render,jl as signal,Hf as toChildArray,jn as untracked,ua as useCallback,ya as useComputed,ca as useContext,aa as useDebugValue,Ii as useEffect,_a as useErrorBoundary,pa as useId,fa as useImperativeHandle,Uf as useLayoutEffect,pn as useMemo,Sa as useModel,jf as useReducer,Gi as useRef,eu as useSignal,wa as useSignalEffect,Gf as useState};
 `,
   "app.js": `import {
   Fragment,
   batch,
+  batch as batch2,
   computed,
   default as uPlot,
+  diffLines,
   jsx,
   jsxs,
   render,
@@ -29,6 +34,19 @@ export const bundle: Readonly<Record<string, string>> = {
   useSignal,
   useSignalEffect,
 } from "./libraries.js";
+
+var CONTROLS = /[\\p{Cc}\\p{Bidi_Control}\\p{Zl}\\p{Zp}]/gu;
+var ESCAPES = { "\\n": "\\\\n", "\\r": "\\\\r", "\\t": "\\\\t" };
+function escaped(character) {
+  return ESCAPES[character] ?? \`\\\\u\${character.charCodeAt(0).toString(16).padStart(4, "0")}\`;
+}
+function visible(text) {
+  return text.replace(CONTROLS, escaped);
+}
+function visibleLines(text) {
+  return text.replace(CONTROLS, (one) => one === \`
+\` || one === "\\t" ? one : escaped(one));
+}
 
 function PageHead({ title, lead, crumb, children }) {
   const heading = useRef(null);
@@ -52,7 +70,7 @@ function PageHead({ title, lead, crumb, children }) {
           /* @__PURE__ */ jsx("h1", {
             ref: heading,
             tabIndex: -1,
-            children: title
+            children: visible(title)
           }),
           lead && /* @__PURE__ */ jsx("p", {
             children: lead
@@ -112,6 +130,20 @@ function Empty({ title, children }) {
     ]
   });
 }
+function Loaded({ of: { answer, problem }, children }) {
+  return /* @__PURE__ */ jsxs(Fragment, {
+    children: [
+      problem !== null && /* @__PURE__ */ jsx(Note, {
+        tone: "bad",
+        children: problem
+      }),
+      answer !== null ? children(answer) : problem === null && /* @__PURE__ */ jsx("p", {
+        class: "quiet",
+        children: "Loading"
+      })
+    ]
+  });
+}
 function Figures({ items }) {
   return /* @__PURE__ */ jsx("dl", {
     class: "figures",
@@ -164,6 +196,9 @@ var drawings = {
   brokers: "M4 4h16v6H4zM4 14h16v6H4zM8 7h.01M8 17h.01",
   topics: "M4 6h16M4 12h16M4 18h10",
   groups: "M9 11a3.5 3.5 0 1 0 0-7 3.5 3.5 0 0 0 0 7zM2.5 20c.6-4 3-6 6.5-6s5.900 2 6.500 6M16 4.500a3.500 3.500 0 0 1 0 6.300M18.500 14.800c1.700.9 2.700 2.600 3 5.200",
+  schemas: "M8 4C5 4 7 11 4 12c3 1 1 8 4 8M16 4c3 0 1 7 4 8-3 1-1 8-4 8",
+  access: "M5 11h14v9H5zM8 11V8a4 4 0 0 1 8 0v3",
+  programs: "M7 4l13 8-13 8z",
   flow: "M3 6c7 0 7 6 18 6M3 18c7 0 7-6 18-6M3 12h18",
   quorum: "M12 3l7.800 4.500v9L12 21l-7.800-4.500v-9zM12 12v9M12 12l7.800-4.500M12 12L4.200 7.500",
   manual: "M5 4h11a3 3 0 0 1 3 3v13H8a3 3 0 0 1-3-3zM5 17a3 3 0 0 1 3-3h11M9 8h6",
@@ -270,6 +305,12 @@ class WrittenJson {
   }
 }
 var NEEDS_PRINTING = new TypeError("only printExact can write JSON that is a text");
+function plainNumber(value) {
+  return value instanceof WrittenNumber ? Number(value.text) : value;
+}
+function isFields(value) {
+  return typeof value === "object" && value !== null && !Array.isArray(value) && !(value instanceof WrittenNumber);
+}
 function longOf(value) {
   if (Number.isSafeInteger(value))
     return value;
@@ -429,7 +470,7 @@ async function request(method, address, body, signal) {
     answer = text === "" ? null : parseExact(text);
   } catch {
     if (response.ok)
-      throw new ApiError("The answer is not JSON.", response.status);
+      throw new ApiError("The response is not JSON.", response.status);
   }
   if (!response.ok)
     throw new ApiError(refusal(answer, response), response.status);
@@ -449,17 +490,22 @@ async function send(method, address, body, signal) {
   } catch (error) {
     if (signal?.aborted)
       throw error;
-    throw new ApiError("The broker that serves this page does not answer. Is it running?", 0);
+    throw new ApiError("The server of this page does not respond. Is it running?", 0);
   }
 }
 function refusal(answer, response) {
   if (answer !== null && typeof answer === "object") {
-    const { title, detail } = answer;
-    const words = [detail, title].filter((one) => typeof one === "string" && one !== "");
+    const { title, detail, message } = answer;
+    const words = [detail, message, title].filter((one) => typeof one === "string" && one !== "");
     if (words.length > 0)
       return String(words[0]);
   }
-  return \`The broker answered \${response.status} \${response.statusText}.\`;
+  return \`The server responded with \${response.status} \${response.statusText}.\`;
+}
+
+function totalLag(lags) {
+  const known = lags.filter((lag) => lag !== null);
+  return known.length === 0 ? null : known.reduce((sum, lag) => sum + lag, 0);
 }
 
 class Speed {
@@ -550,7 +596,7 @@ class History {
       this.#read.reset();
     }
     const ends = endsOf(layout, pulse);
-    const sample = gaugesOf(pulse, ends);
+    const sample = gaugesOf(pulse);
     if (ends.size > 0)
       this.#written.add(pulse.offsetsAtMs, ends);
     if (pulse.groups === null)
@@ -676,7 +722,7 @@ function seriesOfReader(place) {
   const groupId = group.join("/");
   return ["out", \`out:\${groupId}\`, \`out:\${topic}>\${groupId}\`];
 }
-function gaugesOf({ local, quorum, groups }, ends) {
+function gaugesOf({ local, quorum, groups }) {
   const sample = new Map;
   const put = (name, value) => {
     if (value !== null && value !== undefined)
@@ -692,20 +738,18 @@ function gaugesOf({ local, quorum, groups }, ends) {
   }
   for (const { id, lag } of quorum?.replicas ?? [])
     put(\`quorumLag:\${id}\`, lag);
-  for (const { groupId, committed } of groups ?? []) {
-    const lags = committed.map(({ topic, partition, offset }) => Math.max(0, (ends.get(\`\${topic}/\${partition}\`) ?? offset) - offset));
-    if (lags.length > 0)
-      put(\`lag:\${groupId}\`, lags.reduce((sum, lag) => sum + lag, 0));
-  }
+  for (const { groupId, lags } of groups ?? [])
+    put(\`lag:\${groupId}\`, totalLag(lags));
   return sample;
 }
 
 var connection = signal("connecting");
+var problem = signal(null);
 var session = signal({ demo: false });
+var hasRegistry = signal(false);
 var layout = signal(null);
 var pulse = signal(null);
 var groups = signal(null);
-var endsOfGroups = signal(new Map);
 var storage = signal(null);
 var GAP_MS = 3500;
 var transactions = signal([]);
@@ -745,16 +789,20 @@ function open() {
     silence = setTimeout(giveUp, SILENCE_MS);
     takePulse(JSON.parse(event.data));
   });
+  stream.addEventListener("problem", (event) => {
+    clearTimeout(silence);
+    problem.value = JSON.parse(event.data).detail;
+    connection.value = "lost";
+  });
   stream.onerror = giveUp;
 }
 function takePulse(next) {
   failures = 0;
   batch(() => {
     connection.value = "live";
+    problem.value = null;
     if (next.groups !== null) {
-      groups.value = next.groups;
-      if (layout.value !== null)
-        endsOfGroups.value = endsOf(layout.value, next);
+      groups.value = next.groups.map((one) => ({ ...one, ends: one.ends ?? [], lags: one.lags ?? [] }));
     }
     if (next.storage !== null)
       storage.value = next.storage;
@@ -795,8 +843,10 @@ async function loadPast() {
 async function loadSession() {
   try {
     const response = await fetch(here("/dashboard/session"));
-    if (response.ok)
-      session.value = await response.json();
+    if (!response.ok)
+      return;
+    session.value = await response.json();
+    hasRegistry.value = session.value.remote?.hasRegistry ?? true;
   } catch {}
 }
 
@@ -890,6 +940,8 @@ function colour(name) {
 }
 
 
+var PROGRAMS_TOPIC = "__sluice_streams";
+
 var UNITS = ["B", "KiB", "MiB", "GiB", "TiB", "PiB"];
 function humanBytes(bytes) {
   let value = bytes;
@@ -978,9 +1030,10 @@ function plural(amount, one, many = \`\${one}s\`) {
 
 var topicViews = computed(() => topicsOf(layout.value, pulse.value, storage.value));
 var brokerViews = computed(() => brokersOf(layout.value, pulse.value, storage.value));
-var groupViews = computed(() => groupsOf(groups.value, endsOfGroups.value));
+var groupViews = computed(() => groupsOf(groups.value));
 var topicShapes = computed(() => topicsOf(layout.value, null, null));
 var partitionShapes = computed(() => topicShapes.value.flatMap(({ partitions }) => partitions));
+var runsPrograms = computed(() => layout.value?.topics.some(({ name }) => name === PROGRAMS_TOPIC) === true);
 function healthOf({ leader, isr, replicas }, minIsr) {
   if (leader < 0)
     return "offline";
@@ -1046,13 +1099,10 @@ function brokersOf(known, now, disks) {
     };
   });
 }
-function groupsOf(known, ends) {
+function groupsOf(known) {
   return (known ?? []).map((group) => ({
     ...group,
-    lag: group.committed.reduce((sum, { topic, partition, offset }) => {
-      const end = ends.get(\`\${topic}/\${partition}\`) ?? offset;
-      return sum + Math.max(0, end - offset);
-    }, 0),
+    lag: totalLag(group.lags) ?? 0,
     topics: [...new Set(group.committed.map(({ topic }) => topic))].sort()
   }));
 }
@@ -1060,7 +1110,8 @@ function withInternal(one, things) {
   const internal = things.filter(({ isInternal }) => isInternal).length;
   return \`\${plural(things.length - internal, one)}\${internal === 0 ? "" : \` and \${count(internal)} internal\`}\`;
 }
-var isStale = computed(() => connection.value === "lost" || pulse.value !== null && pulse.value.quorum === null);
+var isStale = computed(() => connection.value === "lost" || hasNoController.value);
+var hasNoController = computed(() => pulse.value?.quorum === null && !pulse.value.isQuorumHidden);
 var troubles = computed(() => {
   const found = [];
   const partitions = partitionShapes.value;
@@ -1071,7 +1122,7 @@ var troubles = computed(() => {
   };
   say("bad", number("offline"), "partition has no leader", "partitions have no leader");
   say("bad", number("under-min-isr"), "partition refuses acks=all", "partitions refuse acks=all");
-  if (pulse.value !== null && pulse.value.quorum === null) {
+  if (hasNoController.value) {
     found.push({ tone: "bad", text: "no controller answers", href: "#/quorum" });
   }
   const fenced = brokerViews.value.filter(({ isFenced }) => isFenced).length;
@@ -1086,11 +1137,14 @@ var places = [
   { path: "brokers", label: "Brokers", icon: "brokers" },
   { path: "topics", label: "Topics", icon: "topics" },
   { path: "groups", label: "Groups", icon: "groups" },
+  { path: "schemas", label: "Schemas", icon: "schemas", isShown: () => hasRegistry.value },
+  { path: "programs", label: "Programs", icon: "programs", isShown: () => runsPrograms.value },
+  { path: "access", label: "Access", icon: "access" },
   { path: "flow", label: "Flow", icon: "flow" },
-  { path: "quorum", label: "Quorum", icon: "quorum" },
-  { path: "manual", label: "Manual", icon: "manual" }
+  { path: "quorum", label: "Quorum", icon: "quorum", isShown: () => pulse.value?.isQuorumHidden !== true },
+  { path: "manual", label: "Manual", icon: "manual" },
+  { path: "laboratory", label: "Lab", icon: "laboratory", isShown: () => session.value.demo }
 ];
-var laboratory = { path: "laboratory", label: "Lab", icon: "laboratory" };
 var nextTheme = { system: "light", light: "dark", dark: "system" };
 var themeIcons = { system: "system", light: "sun", dark: "moon" };
 function ThemeButton() {
@@ -1108,7 +1162,7 @@ function ThemeButton() {
 }
 function Navigation() {
   const [current = ""] = route.value.path;
-  const shown = session.value.demo ? [...places, laboratory] : places;
+  const shown = places.filter(({ isShown }) => isShown?.() ?? true);
   return /* @__PURE__ */ jsx("nav", {
     class: "nav",
     "aria-label": "Screens",
@@ -1155,12 +1209,44 @@ function StaleNote() {
   return /* @__PURE__ */ jsx("div", {
     class: "lost",
     role: "status",
-    children: connection.value === "lost" ? "No broker answers; what you see is how it was. Trying again every second." : "No controller leads the cluster: who serves and who leads is shown as it last was, and nothing of it can change."
+    children: connection.value === "lost" ? \`No broker responds\${problem.value === null ? "" : \` (\${problem.value})\`}. The page shows the last known state, and keeps retrying.\` : "The cluster has no active controller. The page shows the last known brokers and leaders."
+  });
+}
+function RemoteBar() {
+  const { remote } = session.value;
+  if (remote === undefined)
+    return null;
+  return /* @__PURE__ */ jsxs("div", {
+    class: "remote row small",
+    children: [
+      /* @__PURE__ */ jsx("nav", {
+        class: "row",
+        "aria-label": "Clusters",
+        children: remote.clusters.map(({ name, href }) => /* @__PURE__ */ jsx("a", {
+          class: "button compact",
+          href,
+          "aria-current": name === remote.cluster ? "true" : undefined,
+          children: name
+        }, name))
+      }),
+      remote.isReadOnly && /* @__PURE__ */ jsx(Chip, {
+        children: "Read-only"
+      }),
+      remote.user !== null && /* @__PURE__ */ jsxs("button", {
+        type: "button",
+        class: "button compact",
+        onClick: () => void fetch("logout", { method: "POST" }).finally(() => location.reload()),
+        children: [
+          "Log out ",
+          visible(remote.user)
+        ]
+      })
+    ]
   });
 }
 function Frame({ children }) {
   return /* @__PURE__ */ jsxs("div", {
-    class: "frame",
+    class: \`frame \${session.value.remote?.isReadOnly ? "read-only" : ""}\`,
     children: [
       /* @__PURE__ */ jsx("a", {
         class: "skip",
@@ -1171,7 +1257,7 @@ function Frame({ children }) {
         },
         children: "Skip to the content"
       }),
-      /* @__PURE__ */ jsxs("div", {
+      /* @__PURE__ */ jsxs("aside", {
         class: "side",
         children: [
           /* @__PURE__ */ jsxs("a", {
@@ -1194,7 +1280,7 @@ function Frame({ children }) {
               }),
               /* @__PURE__ */ jsx("span", {
                 class: "of-cluster",
-                children: layout.value === null ? "" : \`Sluice \${layout.value.software}, by broker \${layout.value.nodeId}\`
+                children: layout.value && \`Sluice \${layout.value.software}\${layout.value.nodeId < 0 ? "" : \`, by broker \${layout.value.nodeId}\`}\`
               }),
               /* @__PURE__ */ jsx("span", {
                 children: /* @__PURE__ */ jsx(ThemeButton, {})
@@ -1207,12 +1293,19 @@ function Frame({ children }) {
         class: "main",
         id: "content",
         children: [
+          /* @__PURE__ */ jsx(RemoteBar, {}),
           /* @__PURE__ */ jsx(StaleNote, {}),
           children
         ]
       })
     ]
   });
+}
+
+
+
+function messageOf(error) {
+  return error instanceof Error ? error.message : String(error);
 }
 
 function Field({ id, label, hint, class: look = "", children }) {
@@ -1300,19 +1393,122 @@ function Check({ label, value }) {
   });
 }
 
-var roles = { leader: "leads", "in-sync": "in sync", behind: "not in sync" };
-function roleOf({ leader, isr }, broker) {
-  if (leader === broker)
-    return "leader";
-  return isr.includes(broker) ? "in-sync" : "behind";
+function FormDialog({ title, action, danger, ready = true, wide, closing = "Cancel", onSubmit, onClose, children }) {
+  const element = useRef(null);
+  useEffect(() => {
+    const opener = document.activeElement;
+    element.current?.showModal();
+    return () => opener?.isConnected && opener.focus();
+  }, []);
+  const busy = useSignal(false);
+  const problem = useSignal(null);
+  const submit = async (event) => {
+    event.preventDefault();
+    event.stopPropagation();
+    if (busy.value || !ready)
+      return;
+    busy.value = true;
+    problem.value = null;
+    try {
+      if (await onSubmit() !== "stay")
+        onClose();
+    } catch (error) {
+      problem.value = messageOf(error);
+    } finally {
+      busy.value = false;
+    }
+  };
+  return /* @__PURE__ */ jsx("dialog", {
+    ref: element,
+    class: wide ? "wide" : "",
+    "aria-label": title,
+    onClose,
+    children: /* @__PURE__ */ jsxs("form", {
+      onSubmit: (event) => void submit(event),
+      children: [
+        /* @__PURE__ */ jsx("h2", {
+          children: visible(title)
+        }),
+        children,
+        problem.value !== null && /* @__PURE__ */ jsx(Note, {
+          tone: "bad",
+          children: problem.value
+        }),
+        /* @__PURE__ */ jsxs("div", {
+          class: "actions",
+          children: [
+            /* @__PURE__ */ jsx("button", {
+              type: "button",
+              class: "button",
+              onClick: onClose,
+              children: closing
+            }),
+            /* @__PURE__ */ jsx("button", {
+              type: "submit",
+              class: \`button main-action \${danger ? "danger" : ""}\`,
+              disabled: !ready || busy.value,
+              children: busy.value ? "Working…" : action
+            })
+          ]
+        })
+      ]
+    })
+  });
 }
-function Gate({ partition, broker, children }) {
-  const role = roleOf(partition, broker);
-  const title = \`\${partition.topic}-\${partition.index}: broker \${broker} \${roles[role]}\`;
-  return /* @__PURE__ */ jsx("span", {
-    class: \`gate \${role}\`,
+function DialogButton({ label, name, look = "", children }) {
+  const isOpen = useSignal(false);
+  return /* @__PURE__ */ jsxs(Fragment, {
+    children: [
+      /* @__PURE__ */ jsx("button", {
+        type: "button",
+        class: \`button changes \${look}\`,
+        "aria-label": name,
+        onClick: () => isOpen.value = true,
+        children: label
+      }),
+      isOpen.value && children(() => isOpen.value = false)
+    ]
+  });
+}
+function ConfirmButton({ label, name, look = "compact danger", run, children }) {
+  return /* @__PURE__ */ jsx(DialogButton, {
+    label,
+    name,
+    look,
+    children: (close) => /* @__PURE__ */ jsx(FormDialog, {
+      title: name,
+      action: label,
+      danger: true,
+      onSubmit: run,
+      onClose: close,
+      children: /* @__PURE__ */ jsx("p", {
+        children
+      })
+    })
+  });
+}
+function DeleteDialog({ title, name, address, list, onClose, children }) {
+  const typed = useSignal("");
+  const remove = async () => {
+    await request("DELETE", address);
+    goTo([list]);
+  };
+  return /* @__PURE__ */ jsxs(FormDialog, {
     title,
-    children
+    action: "Delete permanently",
+    danger: true,
+    ready: typed.value === name,
+    onSubmit: remove,
+    onClose,
+    children: [
+      /* @__PURE__ */ jsx("p", {
+        children
+      }),
+      /* @__PURE__ */ jsx(TextField, {
+        label: \`Type \${name} to confirm\`,
+        value: typed
+      })
+    ]
   });
 }
 
@@ -1346,6 +1542,7 @@ function headsOf(columns) {
     }) : head
   }, head));
 }
+var shown = (cell) => typeof cell === "string" ? visible(cell) : cell;
 function ColumnTable({ label, class: look, rows, keyOf, columns, heads = headsOf(columns) }) {
   return /* @__PURE__ */ jsx(Table, {
     label,
@@ -1354,7 +1551,7 @@ function ColumnTable({ label, class: look, rows, keyOf, columns, heads = headsOf
     children: rows.map((row) => /* @__PURE__ */ jsx("tr", {
       children: columns.map(({ head, class: look, cell }) => /* @__PURE__ */ jsx("td", {
         class: look,
-        children: cell(row)
+        children: shown(cell(row))
       }, head))
     }, keyOf(row)))
   });
@@ -1379,16 +1576,1444 @@ function SortedTable({ rows, columns, order, most = Infinity, ...others }) {
       })
     }, column.id);
   });
-  const shown = columns.map(({ value, cell = value, ...column }) => ({ ...column, cell }));
+  const cells = columns.map(({ value, cell = value, ...column }) => ({ ...column, cell }));
   return /* @__PURE__ */ jsx(ColumnTable, {
     ...others,
     rows: sorted.slice(0, most),
-    columns: shown,
+    columns: cells,
     heads
   });
 }
 function compare(a, b) {
   return a < b ? -1 : a > b ? 1 : 0;
+}
+
+var SETTLE_MS = 700;
+function useAnswer(address, { everyMs, after } = {}) {
+  const last = useSignal(null);
+  const asked = useSignal(0);
+  useEffect(() => {
+    if (address === null)
+      return;
+    const stop = new AbortController;
+    const ask = async () => {
+      try {
+        const answer = await request("GET", address, undefined, stop.signal);
+        if (!stop.signal.aborted)
+          last.value = { address, answer, problem: null };
+      } catch (error) {
+        const answer = last.value?.address === address ? last.value.answer : null;
+        if (!stop.signal.aborted)
+          last.value = { address, answer, problem: messageOf(error) };
+      }
+    };
+    ask();
+    const timer = everyMs === undefined ? undefined : setInterval(ask, everyMs);
+    return () => {
+      stop.abort();
+      clearInterval(timer);
+    };
+  }, [address, everyMs, after, asked.value]);
+  const { answer = null, problem = null } = last.value?.address === address ? last.value : {};
+  const askAgain = () => {
+    asked.value++;
+    setTimeout(() => asked.value++, SETTLE_MS);
+  };
+  return { answer, problem, askAgain };
+}
+
+var MAX_ROWS = 500;
+var RESOURCE_HINT = "topic:orders, group:billing-*, transaction:pay-1 or cluster";
+var QUOTAS = [
+  "producer_byte_rate",
+  "consumer_byte_rate",
+  "request_percentage",
+  "controller_mutation_rate",
+  "connection_creation_rate"
+];
+var filled = (fields) => Object.fromEntries(Object.entries(fields).filter(([, text]) => text));
+function Listing({ label, rows, columns, find = "" }) {
+  const shown = rows.filter((row) => Object.values(row).some((field) => String(field).toLowerCase().includes(find.toLowerCase())));
+  return /* @__PURE__ */ jsxs(Panel, {
+    flush: true,
+    children: [
+      shown.length === 0 ? /* @__PURE__ */ jsx(Empty, {
+        title: \`No \${label.toLowerCase().replace("acls", "ACLs")}\`
+      }) : /* @__PURE__ */ jsx(ColumnTable, {
+        label,
+        rows: shown.slice(0, MAX_ROWS),
+        keyOf: (row) => JSON.stringify(row),
+        columns
+      }),
+      shown.length > MAX_ROWS && /* @__PURE__ */ jsxs("p", {
+        class: "quiet more",
+        children: [
+          "The first ",
+          MAX_ROWS,
+          " of ",
+          shown.length,
+          " are shown."
+        ]
+      })
+    ]
+  });
+}
+var verdict = (isAllowed) => /* @__PURE__ */ jsx(Chip, {
+  tone: isAllowed ? "good" : "bad",
+  children: isAllowed ? "allow" : "deny"
+});
+var userLink = (user) => /* @__PURE__ */ jsx("a", {
+  href: hrefOf(["access", "check"], { user }),
+  children: visible(user)
+});
+function PasswordDialog({ user, onDone, onClose }) {
+  const [name, password] = [useSignal(user ?? ""), useSignal("")];
+  const save = () => request(user === undefined ? "POST" : "PATCH", path("users", name.value), { password: password.value }).then(onDone);
+  return /* @__PURE__ */ jsxs(FormDialog, {
+    title: user === undefined ? "Create a user" : "Change the password",
+    action: "Save",
+    ready: name.value !== "" && password.value !== "",
+    onSubmit: save,
+    onClose,
+    children: [
+      /* @__PURE__ */ jsx(TextField, {
+        label: "Name",
+        value: name,
+        disabled: user !== undefined
+      }),
+      /* @__PURE__ */ jsx(TextField, {
+        label: "Password",
+        type: "password",
+        value: password
+      })
+    ]
+  });
+}
+function Users({ find }) {
+  const users = useAnswer("/users");
+  const actions = ({ name }) => /* @__PURE__ */ jsxs("div", {
+    class: "actions",
+    children: [
+      /* @__PURE__ */ jsx(DialogButton, {
+        label: "Password",
+        name: \`Password of \${name}\`,
+        look: "compact",
+        children: (close) => /* @__PURE__ */ jsx(PasswordDialog, {
+          user: name,
+          onDone: users.askAgain,
+          onClose: close
+        })
+      }),
+      /* @__PURE__ */ jsx(ConfirmButton, {
+        label: "Delete",
+        name: \`Delete \${name}\`,
+        run: () => request("DELETE", path("users", name)).then(users.askAgain),
+        children: "The user cannot log in any more. Their ACLs and quotas stay."
+      })
+    ]
+  });
+  return /* @__PURE__ */ jsx(Loaded, {
+    of: users,
+    children: (answer) => /* @__PURE__ */ jsxs(Fragment, {
+      children: [
+        /* @__PURE__ */ jsx("div", {
+          children: /* @__PURE__ */ jsx(DialogButton, {
+            label: "Create a user",
+            look: "main-action",
+            children: (close) => /* @__PURE__ */ jsx(PasswordDialog, {
+              onDone: users.askAgain,
+              onClose: close
+            })
+          })
+        }),
+        /* @__PURE__ */ jsx(Listing, {
+          label: "Users",
+          rows: answer.users.map(({ name, mechanisms }) => ({
+            name,
+            mechanisms: mechanisms.map((one) => one.name).join(", ")
+          })),
+          find,
+          columns: [
+            { head: "User", class: "wrap", cell: ({ name }) => userLink(name) },
+            { head: "Mechanisms", class: "wrap", cell: ({ mechanisms }) => mechanisms },
+            { head: "Actions", isHeadHidden: true, cell: actions }
+          ]
+        })
+      ]
+    })
+  });
+}
+function AclDialog({ onDone, onClose }) {
+  const [user, operations, resource, host, deny] = [
+    useSignal(""),
+    useSignal("read"),
+    useSignal(""),
+    useSignal(""),
+    useSignal(false)
+  ];
+  const add = () => request("POST", "/acls", {
+    ...filled({ user: user.value, host: host.value }),
+    operations: operations.value.split(","),
+    resources: [resource.value],
+    deny: deny.value
+  }).then(onDone);
+  return /* @__PURE__ */ jsxs(FormDialog, {
+    title: "Add an ACL",
+    action: "Add",
+    ready: user.value !== "" && resource.value !== "",
+    onSubmit: add,
+    onClose,
+    children: [
+      /* @__PURE__ */ jsx(TextField, {
+        label: "User",
+        value: user,
+        hint: "* is everybody"
+      }),
+      /* @__PURE__ */ jsx(TextField, {
+        label: "Operations",
+        value: operations,
+        hint: "read, write, describe, create, delete, alter, describe-configs, alter-configs or all"
+      }),
+      /* @__PURE__ */ jsx(TextField, {
+        label: "Resource",
+        value: resource,
+        hint: RESOURCE_HINT
+      }),
+      /* @__PURE__ */ jsx(TextField, {
+        label: "Host",
+        value: host,
+        hint: "An address or a range; by default all"
+      }),
+      /* @__PURE__ */ jsx(Check, {
+        label: "Deny it, whatever other ACLs allow",
+        value: deny
+      })
+    ]
+  });
+}
+function Acls({ find }) {
+  const acls = useAnswer("/acls");
+  const removeButton = ({ principal: user, permission, operation, resource, host }) => {
+    const query = new URLSearchParams({ user, permission, operations: operation, resources: resource, host });
+    return /* @__PURE__ */ jsx(ConfirmButton, {
+      label: "Remove",
+      name: \`Remove \${permission} \${user} \${operation} \${resource}\`,
+      run: () => request("DELETE", \`/acls?\${query}\`).then(acls.askAgain),
+      children: "This applies at once, also to open connections."
+    });
+  };
+  return /* @__PURE__ */ jsx(Loaded, {
+    of: acls,
+    children: (answer) => /* @__PURE__ */ jsxs(Fragment, {
+      children: [
+        /* @__PURE__ */ jsx("div", {
+          children: /* @__PURE__ */ jsx(DialogButton, {
+            label: "Add an ACL",
+            look: "main-action",
+            children: (close) => /* @__PURE__ */ jsx(AclDialog, {
+              onDone: acls.askAgain,
+              onClose: close
+            })
+          })
+        }),
+        /* @__PURE__ */ jsx(Listing, {
+          label: "ACLs",
+          rows: answer.acls,
+          find,
+          columns: [
+            { head: "User", class: "wrap", cell: ({ user }) => userLink(user) },
+            { head: "Permission", cell: ({ permission }) => verdict(permission === "allow") },
+            { head: "Operation", cell: ({ operation }) => operation },
+            {
+              head: "Resource",
+              class: "wrap",
+              cell: ({ resource }) => /* @__PURE__ */ jsx("a", {
+                href: hrefOf(["access", "check"], { resource }),
+                children: visible(resource)
+              })
+            },
+            { head: "Host", cell: ({ host }) => host },
+            { head: "Actions", isHeadHidden: true, cell: removeButton }
+          ]
+        })
+      ]
+    })
+  });
+}
+function QuotaDialog({ onDone, onClose }) {
+  const [user, clientId, ip, name, limit] = [
+    useSignal(""),
+    useSignal(""),
+    useSignal(""),
+    useSignal(QUOTAS[0]),
+    useSignal("")
+  ];
+  const save = () => request("PATCH", "/quotas", {
+    ...filled({ user: user.value, clientId: clientId.value, ip: ip.value }),
+    limits: { [name.value]: Number(limit.value) }
+  }).then(onDone);
+  return /* @__PURE__ */ jsxs(FormDialog, {
+    title: "Set a quota",
+    action: "Set",
+    ready: Number(limit.value) > 0,
+    onSubmit: save,
+    onClose,
+    children: [
+      /* @__PURE__ */ jsx(TextField, {
+        label: "User",
+        value: user,
+        hint: "* is the default for all others"
+      }),
+      /* @__PURE__ */ jsx(TextField, {
+        label: "Client id",
+        value: clientId
+      }),
+      /* @__PURE__ */ jsx(TextField, {
+        label: "Address",
+        value: ip
+      }),
+      /* @__PURE__ */ jsx(Choice, {
+        label: "Quota",
+        value: name,
+        options: QUOTAS.map((one) => [one, one])
+      }),
+      /* @__PURE__ */ jsx(TextField, {
+        label: "Limit",
+        value: limit,
+        hint: "For each broker; rates are per second"
+      })
+    ]
+  });
+}
+function Quotas({ find }) {
+  const quotas = useAnswer("/quotas");
+  return /* @__PURE__ */ jsx(Loaded, {
+    of: quotas,
+    children: (answer) => /* @__PURE__ */ jsxs(Fragment, {
+      children: [
+        /* @__PURE__ */ jsx("div", {
+          children: /* @__PURE__ */ jsx(DialogButton, {
+            label: "Set a quota",
+            look: "main-action",
+            children: (close) => /* @__PURE__ */ jsx(QuotaDialog, {
+              onDone: quotas.askAgain,
+              onClose: close
+            })
+          })
+        }),
+        /* @__PURE__ */ jsx(Listing, {
+          label: "Quotas",
+          rows: answer.quotas.flatMap(({ limits, ...entity }) => Object.entries(limits).map(([names, limit]) => ({ ...entity, names, limit }))),
+          find,
+          columns: [
+            { head: "User", class: "wrap", cell: ({ user }) => user ?? "" },
+            { head: "Client id", class: "wrap", cell: ({ clientId }) => clientId ?? "" },
+            { head: "Address", cell: ({ ip }) => ip ?? "" },
+            { head: "Quota", cell: ({ names }) => names },
+            { head: "Limit", class: "number", cell: ({ limit }) => limit.toLocaleString("en") },
+            {
+              head: "Actions",
+              isHeadHidden: true,
+              cell: ({ limit: _, ...which }) => /* @__PURE__ */ jsx(ConfirmButton, {
+                label: "Remove",
+                name: \`Remove \${Object.values(filled(which)).join(" ")}\`,
+                run: () => request("DELETE", \`/quotas?\${new URLSearchParams(filled(which))}\`).then(quotas.askAgain),
+                children: "A default quota applies instead, if there is one."
+              })
+            }
+          ]
+        })
+      ]
+    })
+  });
+}
+function Decisions() {
+  const { query } = route.value;
+  const asked = filled({ user: query.get("user"), resource: query.get("resource") });
+  const [user, resource] = [useSignal(asked["user"] ?? ""), useSignal(asked["resource"] ?? "")];
+  const isAsked = Object.keys(asked).length > 0;
+  const decisions = useAnswer(isAsked ? \`/acls/decisions?\${new URLSearchParams(asked)}\` : null);
+  const submit = (event) => {
+    event.preventDefault();
+    noteInAddress({ user: user.value || null, resource: resource.value || null });
+  };
+  return /* @__PURE__ */ jsxs(Fragment, {
+    children: [
+      /* @__PURE__ */ jsxs("form", {
+        class: "row end",
+        role: "search",
+        onSubmit: submit,
+        children: [
+          /* @__PURE__ */ jsx(TextField, {
+            label: "User",
+            value: user,
+            placeholder: "What may alice do?",
+            class: "grow"
+          }),
+          /* @__PURE__ */ jsx(TextField, {
+            label: "Resource",
+            value: resource,
+            placeholder: "Who may use topic:orders?",
+            class: "grow"
+          }),
+          /* @__PURE__ */ jsx("button", {
+            type: "submit",
+            class: "button main-action",
+            children: "Check"
+          })
+        ]
+      }),
+      isAsked && /* @__PURE__ */ jsx(Loaded, {
+        of: decisions,
+        children: (answer) => /* @__PURE__ */ jsx(Listing, {
+          label: "Decisions",
+          rows: answer.decisions,
+          columns: [
+            { head: "User", class: "wrap", cell: (one) => one.user },
+            { head: "Operation", cell: (one) => one.operation },
+            { head: "Result", cell: (one) => verdict(one.isAllowed) },
+            { head: "Resource", class: "wrap", cell: (one) => one.resource },
+            { head: "Host", cell: (one) => one.host },
+            { head: "Deciding ACL", class: "wrap mono", cell: (one) => one.rule }
+          ]
+        })
+      }),
+      /* @__PURE__ */ jsxs("p", {
+        class: "quiet",
+        children: [
+          "Operations that are not listed are denied. The brokers' ",
+          /* @__PURE__ */ jsx("code", {
+            children: "super.users"
+          }),
+          " ",
+          "may do everything, and ",
+          /* @__PURE__ */ jsx("code", {
+            children: "allow.everyone.if.no.acl.found"
+          }),
+          " opens resources without any ACL."
+        ]
+      })
+    ]
+  });
+}
+var tabs = [["", "Users", Users], ["acls", "ACLs", Acls], ["quotas", "Quotas", Quotas], [
+  "check",
+  "Check",
+  Decisions
+]];
+function Access({ tab = "" }) {
+  const find = useAddress("find");
+  const [current, , Body] = tabs.find(([id]) => id === tab) ?? tabs[0];
+  return /* @__PURE__ */ jsxs(Fragment, {
+    children: [
+      /* @__PURE__ */ jsx(PageHead, {
+        title: "Access",
+        lead: "Users with a password, their permissions and their limits."
+      }),
+      /* @__PURE__ */ jsx(Tabs, {
+        label: "Parts of access",
+        items: tabs.map(([id, label]) => ({ label, href: \`#/access/\${id}\`, on: id === current }))
+      }),
+      /* @__PURE__ */ jsxs("div", {
+        class: "stack",
+        children: [
+          current !== "check" && /* @__PURE__ */ jsx(TextField, {
+            label: "Find",
+            type: "search",
+            value: find,
+            placeholder: "part of any field"
+          }),
+          /* @__PURE__ */ jsx(Body, {
+            find: find.value
+          })
+        ]
+      })
+    ]
+  });
+}
+
+
+var FOR_EVER_MS = 32000000000000;
+function inWords({ name, value }) {
+  const amount = Number(value ?? NaN);
+  if (!Number.isInteger(amount) || amount < 1000)
+    return null;
+  if (name.endsWith(".ms"))
+    return amount > FOR_EVER_MS ? "for ever" : duration(amount);
+  return name.endsWith("bytes") ? bytes(amount) : null;
+}
+function EditConfig({ owner, config, onDone, onClose }) {
+  const value = useSignal(config.value ?? "");
+  const unset = useSignal(false);
+  const forAll = useSignal(config.source === "cluster");
+  const isOfBroker = owner.source === "broker";
+  const isForAll = isOfBroker && forAll.value;
+  const change = async () => {
+    const configs = { [config.name]: unset.value ? null : value.value };
+    await request("PATCH", isForAll ? "/cluster/configs" : owner.address, { configs });
+    onDone();
+  };
+  return /* @__PURE__ */ jsxs(FormDialog, {
+    title: config.name,
+    action: "Set",
+    onSubmit: change,
+    onClose,
+    children: [
+      /* @__PURE__ */ jsx(TextField, {
+        label: "Value",
+        type: config.isSensitive ? "password" : "text",
+        value,
+        disabled: unset.value,
+        hint: documentationOf(config)
+      }),
+      isOfBroker && /* @__PURE__ */ jsx(Check, {
+        label: "For all brokers",
+        value: forAll
+      }),
+      config.source === (isForAll ? "cluster" : owner.source) && /* @__PURE__ */ jsx(Check, {
+        label: "Reset to default",
+        value: unset
+      })
+    ]
+  });
+}
+var documentationOf = ({ documentation }) => (documentation ?? "").replaceAll(/<\\/?[a-z]+\\b[^>]*>/g, " ");
+function MorePartitions({ topic, onClose }) {
+  const wanted = useSignal(String(topic.partitions.length + 1));
+  const grow = async () => {
+    await request("PATCH", path("topics", topic.name), { partitions: Number(wanted.value) });
+  };
+  return /* @__PURE__ */ jsxs(FormDialog, {
+    title: "More partitions",
+    action: "Add partitions",
+    ready: Number(wanted.value) > topic.partitions.length,
+    onSubmit: grow,
+    onClose,
+    children: [
+      /* @__PURE__ */ jsx("p", {
+        children: "Records that have the same key go to another partition from then on, so their order across the change is not kept. Partitions cannot be taken away again."
+      }),
+      /* @__PURE__ */ jsx(TextField, {
+        label: "New number of partitions",
+        type: "number",
+        min: topic.partitions.length + 1,
+        value: wanted
+      })
+    ]
+  });
+}
+function ConfigTable({ owner, children }) {
+  const configs = useAnswer(\`\${owner.address}?documentation=true\`, { after: layout.value?.version });
+  const filter = useAddress("find");
+  const rank = ({ source }) => source === owner.source ? 0 : source === "default" ? 2 : 1;
+  const columns = [
+    { head: "Config", class: "wrap", cell: ({ name }) => /* @__PURE__ */ jsx("code", {
+      children: name
+    }) },
+    {
+      head: "Value",
+      class: "wrap",
+      cell: (config) => /* @__PURE__ */ jsxs(Fragment, {
+        children: [
+          /* @__PURE__ */ jsx("code", {
+            children: config.isSensitive ? "(secret)" : visible(config.value ?? UNKNOWN)
+          }),
+          /* @__PURE__ */ jsx("span", {
+            class: "quiet words",
+            children: inWords(config)
+          })
+        ]
+      })
+    },
+    {
+      head: "From",
+      cell: ({ source }) => source === owner.source ? /* @__PURE__ */ jsx(Chip, {
+        tone: "accent",
+        children: owner.words
+      }) : source
+    },
+    {
+      head: "Change",
+      isHeadHidden: true,
+      cell: (config) => !config.isReadOnly && /* @__PURE__ */ jsx(DialogButton, {
+        label: "Change",
+        name: \`Change \${config.name}\`,
+        look: "compact",
+        children: (close) => /* @__PURE__ */ jsx(EditConfig, {
+          owner,
+          config,
+          onDone: configs.askAgain,
+          onClose: close
+        })
+      })
+    },
+    {
+      head: "Documentation",
+      class: "wrap documentation quiet small",
+      cell: (config) => /* @__PURE__ */ jsx("span", {
+        children: documentationOf(config)
+      })
+    }
+  ];
+  return /* @__PURE__ */ jsxs("div", {
+    class: "stack",
+    children: [
+      /* @__PURE__ */ jsxs("div", {
+        class: "row end",
+        children: [
+          /* @__PURE__ */ jsx(TextField, {
+            label: "Find",
+            type: "search",
+            value: filter,
+            placeholder: "part of a name",
+            class: "grow"
+          }),
+          children
+        ]
+      }),
+      /* @__PURE__ */ jsx(Loaded, {
+        of: configs,
+        children: (answer) => {
+          const rows = answer.configs.filter(({ name }) => name.includes(filter.value.toLowerCase())).sort((a, b) => rank(a) - rank(b));
+          return /* @__PURE__ */ jsx(Panel, {
+            flush: true,
+            children: rows.length === 0 ? /* @__PURE__ */ jsx(Empty, {
+              title: "No config has this in its name"
+            }) : /* @__PURE__ */ jsx(ColumnTable, {
+              label: "Configs",
+              rows,
+              keyOf: ({ name }) => name,
+              columns
+            })
+          });
+        }
+      })
+    ]
+  });
+}
+function TopicConfigs({ topic }) {
+  return /* @__PURE__ */ jsx(ConfigTable, {
+    owner: { address: path("topics", topic.name, "configs"), source: "topic", words: "this topic" },
+    children: /* @__PURE__ */ jsx(DialogButton, {
+      label: "More partitions",
+      children: (close) => /* @__PURE__ */ jsx(MorePartitions, {
+        topic,
+        onClose: close
+      })
+    })
+  });
+}
+
+var MAX_ROWS2 = 200;
+function MovesDialog({ title, options = "", plan, start, onClose, children }) {
+  const planned = useSignal(null);
+  const hasStarted = useSignal(false);
+  const moves = planned.value?.options === options ? planned.value.moves : null;
+  const submit = async () => {
+    if (moves === null)
+      planned.value = { ...await plan(), options };
+    else {
+      await start(moves);
+      hasStarted.value = true;
+    }
+    return "stay";
+  };
+  return /* @__PURE__ */ jsxs(FormDialog, {
+    title,
+    action: moves === null ? "Preview" : "Start",
+    wide: true,
+    ready: !hasStarted.value && moves?.length !== 0,
+    closing: hasStarted.value ? "Close" : "Cancel",
+    onSubmit: submit,
+    onClose,
+    children: [
+      children,
+      moves !== null && /* @__PURE__ */ jsxs("p", {
+        role: "status",
+        children: [
+          plural(moves.length, "partition"),
+          " to change, with",
+          " ",
+          bytes(sum(moves.map(({ sizeBytes }) => sizeBytes ?? 0))),
+          ".",
+          moves.length > MAX_ROWS2 && \` The first \${MAX_ROWS2}:\`
+        ]
+      }),
+      moves !== null && moves.length > 0 && /* @__PURE__ */ jsx(ColumnTable, {
+        label: "Moves",
+        rows: moves.slice(0, MAX_ROWS2),
+        keyOf: ({ topic, partition }) => \`\${topic}/\${partition}\`,
+        columns: [
+          { head: "Partition", cell: ({ topic, partition }) => \`\${topic}-\${partition}\` },
+          { head: "From", cell: ({ from }) => from.join(", ") },
+          { head: "To", cell: ({ to }) => to.join(", ") },
+          { head: "Size", class: "number", cell: ({ sizeBytes }) => bytes(sizeBytes) }
+        ]
+      }),
+      hasStarted.value && /* @__PURE__ */ jsx(Note, {
+        tone: "good",
+        children: "The moves have begun. The Brokers page shows where the replicas are."
+      })
+    ]
+  });
+}
+function BalanceButton() {
+  const start = async (planned) => {
+    const moves = planned.map(({ topic, partition, to }) => ({ topic, partition, to }));
+    const answer = await request("POST", "/admin/rebalance", {
+      moves
+    });
+    const refused = answer.moves.filter(({ problem }) => problem !== undefined);
+    if (refused.length > 0) {
+      throw new Error(\`\${plural(refused.length, "move")} refused: \${refused[0].problem.detail}\`);
+    }
+  };
+  return /* @__PURE__ */ jsx(DialogButton, {
+    label: "Balance",
+    children: (close) => /* @__PURE__ */ jsx(MovesDialog, {
+      title: "Balance the brokers",
+      plan: () => request("GET", "/admin/assignment-plan?maxMoves=5000"),
+      start,
+      onClose: close,
+      children: /* @__PURE__ */ jsx("p", {
+        children: "Moves replicas and preferred leaders so that each broker has its share."
+      })
+    })
+  });
+}
+function DrainDialog({ id, onClose }) {
+  const fewerReplicas = useSignal(false);
+  const drain = (dryRun) => request("POST", path("brokers", id, "drain"), { dryRun, fewerReplicas: fewerReplicas.value });
+  return /* @__PURE__ */ jsxs(MovesDialog, {
+    title: \`Drain broker \${id}\`,
+    options: String(fewerReplicas.value),
+    plan: () => drain(true),
+    start: async () => void await drain(false),
+    onClose,
+    children: [
+      /* @__PURE__ */ jsxs("p", {
+        children: [
+          "Moves all replicas to other brokers. It gets no new ones until you reset its config",
+          " ",
+          /* @__PURE__ */ jsx("code", {
+            children: "cordoned.log.dirs"
+          }),
+          "."
+        ]
+      }),
+      /* @__PURE__ */ jsx(Check, {
+        label: "Drop a replica when no other broker can take it",
+        value: fewerReplicas
+      })
+    ]
+  });
+}
+function Broker({ id }) {
+  return /* @__PURE__ */ jsxs(Fragment, {
+    children: [
+      /* @__PURE__ */ jsx(PageHead, {
+        title: \`Broker \${id}\`,
+        crumb: { label: "Brokers", href: "#/brokers" },
+        children: /* @__PURE__ */ jsx(DialogButton, {
+          label: "Drain",
+          children: (close) => /* @__PURE__ */ jsx(DrainDialog, {
+            id,
+            onClose: close
+          })
+        })
+      }),
+      /* @__PURE__ */ jsx(ConfigTable, {
+        owner: { address: path("brokers", id, "configs"), source: "broker", words: "this broker" }
+      })
+    ]
+  });
+}
+
+var REFRESH_MS = 3000;
+var tones = { running: "good", failing: "bad", paused: "plain" };
+var stateOf = ({ state }) => /* @__PURE__ */ jsx(Chip, {
+  tone: tones[state] ?? "warn",
+  children: state
+});
+var linkTo = ({ name }) => /* @__PURE__ */ jsx("a", {
+  href: hrefOf(["programs", name]),
+  children: name
+});
+var usePrograms = () => useAnswer(runsPrograms.value ? "/programs" : null, { everyMs: REFRESH_MS });
+function Instances({ programs }) {
+  const rows = programs.flatMap(({ name, brokers }) => brokers.map((one) => ({ name, ...one })));
+  if (rows.length === 0)
+    return null;
+  return /* @__PURE__ */ jsx(Panel, {
+    title: "Programs on brokers",
+    flush: true,
+    children: /* @__PURE__ */ jsx(ColumnTable, {
+      label: "Programs on brokers",
+      rows,
+      keyOf: ({ name, id }) => \`\${name}/\${id}\`,
+      columns: [
+        { head: "Program", cell: ({ name }) => /* @__PURE__ */ jsx("a", {
+          href: hrefOf(["groups", name]),
+          children: name
+        }) },
+        { head: "Broker", class: "number", cell: ({ id }) => id },
+        { head: "State", cell: stateOf },
+        { head: "Tasks", cell: ({ tasks }) => tasks.join(", ") },
+        { head: "Last error", class: "wrap", cell: ({ reason, lastError }) => reason ?? lastError ?? "" }
+      ]
+    })
+  });
+}
+function Programs({ only }) {
+  const programs = usePrograms().answer?.programs ?? [];
+  return /* @__PURE__ */ jsx(Instances, {
+    programs: programs.filter(({ name }) => (only ?? name) === name)
+  });
+}
+function ProgramList() {
+  const listing = usePrograms();
+  const none = /* @__PURE__ */ jsx(Empty, {
+    title: "No programs",
+    children: /* @__PURE__ */ jsxs("p", {
+      class: "quiet",
+      children: [
+        "Brokers with ",
+        /* @__PURE__ */ jsx("code", {
+          children: "stream.deploy.enable=true"
+        }),
+        " run what ",
+        /* @__PURE__ */ jsx("code", {
+          children: "sluice stream deploy"
+        }),
+        " ",
+        "gives them."
+      ]
+    })
+  });
+  return /* @__PURE__ */ jsxs(Fragment, {
+    children: [
+      /* @__PURE__ */ jsx(PageHead, {
+        title: "Programs",
+        lead: "The stream programs that the brokers run."
+      }),
+      !runsPrograms.value ? /* @__PURE__ */ jsx(Panel, {
+        children: none
+      }) : /* @__PURE__ */ jsx(Loaded, {
+        of: listing,
+        children: ({ programs }) => /* @__PURE__ */ jsx(Panel, {
+          flush: true,
+          children: programs.length === 0 ? none : /* @__PURE__ */ jsx(ColumnTable, {
+            label: "Programs",
+            rows: programs,
+            keyOf: ({ name }) => name,
+            columns: [
+              { head: "Program", cell: linkTo },
+              { head: "State", cell: stateOf },
+              { head: "Deployed by", cell: ({ deployedBy }) => deployedBy ?? UNKNOWN },
+              { head: "Deployed at", cell: ({ deployedAt }) => timestamp(Date.parse(deployedAt)) },
+              { head: "Reason", class: "wrap", cell: ({ reason }) => reason ?? "" }
+            ]
+          })
+        })
+      })
+    ]
+  });
+}
+function ProgramPage({ name }) {
+  const listing = usePrograms();
+  const logs = useAnswer(\`\${path("programs", name, "logs")}?last=500\`, {
+    everyMs: REFRESH_MS
+  });
+  const program = listing.answer?.programs.find((one) => one.name === name);
+  const [label, action] = program?.state === "paused" ? ["Resume", "resume"] : ["Pause", "pause"];
+  const change = () => request("POST", path("programs", name, action), {}).then(listing.askAgain);
+  const lead = program && /* @__PURE__ */ jsxs("span", {
+    class: "row",
+    children: [
+      stateOf(program),
+      " ",
+      /* @__PURE__ */ jsx("a", {
+        href: hrefOf(["groups", name]),
+        children: "Lag, stores and topology"
+      })
+    ]
+  });
+  return /* @__PURE__ */ jsxs(Fragment, {
+    children: [
+      /* @__PURE__ */ jsx(PageHead, {
+        title: name,
+        crumb: { label: "Programs", href: "#/programs" },
+        lead,
+        children: program && /* @__PURE__ */ jsxs(Fragment, {
+          children: [
+            /* @__PURE__ */ jsx(ConfirmButton, {
+              label,
+              name: \`\${label} \${name}\`,
+              look: "",
+              run: change,
+              children: "A paused program keeps its offsets and state, and continues from there."
+            }),
+            /* @__PURE__ */ jsx(DialogButton, {
+              label: "Remove",
+              look: "danger",
+              children: (close) => /* @__PURE__ */ jsx(DeleteDialog, {
+                title: "Remove this program",
+                name,
+                address: path("programs", name),
+                list: "programs",
+                onClose: close,
+                children: "It stops on all brokers. Its group and its topics stay."
+              })
+            })
+          ]
+        })
+      }),
+      /* @__PURE__ */ jsxs("div", {
+        class: "stack",
+        children: [
+          program && /* @__PURE__ */ jsx(Instances, {
+            programs: [program]
+          }),
+          /* @__PURE__ */ jsx(Panel, {
+            title: "Output",
+            aside: "the last 500 lines, newest first",
+            children: /* @__PURE__ */ jsx(Loaded, {
+              of: logs,
+              children: ({ lines }) => /* @__PURE__ */ jsx("pre", {
+                children: lines.toReversed().map((one) => \`\${timestamp(one.timestamp)} broker \${one.broker}: \${visibleLines(one.text)}\`).join(\`
+\`) || "No output."
+              })
+            })
+          })
+        ]
+      })
+    ]
+  });
+}
+
+
+
+var MAX_CHARACTERS = 200000;
+var lexemes = /"(?:[^"\\\\]|\\\\.)*"|-?\\d[\\d.eE+-]*|true|false|null|[{}[\\],:]|\\s+/gy;
+function isJson(text) {
+  if (text.length > MAX_CHARACTERS || !/^\\s*[[{]/.test(text))
+    return false;
+  try {
+    checkNesting(text);
+    JSON.parse(text);
+    return true;
+  } catch {
+    return false;
+  }
+}
+function prettyJson(text) {
+  const tokens = [];
+  const lex = text.match(lexemes)?.filter((one) => one.trim() !== "") ?? [];
+  let depth = 0;
+  const put = (kind, part) => tokens.push({ kind, text: part });
+  const newLine = () => put("mark", \`
+\${"  ".repeat(depth)}\`);
+  for (const [index, one] of lex.entries()) {
+    const next = lex[index + 1];
+    if (one === "{" || one === "[") {
+      const isEmpty = next === "}" || next === "]";
+      depth += isEmpty ? 0 : 1;
+      put("mark", one);
+      if (!isEmpty)
+        newLine();
+    } else if (one === "}" || one === "]") {
+      const before = lex[index - 1];
+      if (before !== "{" && before !== "[") {
+        depth--;
+        newLine();
+      }
+      put("mark", one);
+    } else if (one === ",") {
+      put("mark", one);
+      newLine();
+    } else if (one === ":")
+      put("mark", ": ");
+    else
+      put(kindOf(one, next), one);
+  }
+  return tokens;
+}
+function kindOf(lexeme, next) {
+  if (lexeme.startsWith('"'))
+    return next === ":" ? "name" : "text";
+  return /^[tfn]/.test(lexeme) ? "word" : "number";
+}
+
+function ValueView({ text, base64 }) {
+  if (base64 !== undefined) {
+    return /* @__PURE__ */ jsxs(Fragment, {
+      children: [
+        /* @__PURE__ */ jsx("p", {
+          class: "quiet small",
+          children: "Not text; shown as base64."
+        }),
+        /* @__PURE__ */ jsx("pre", {
+          children: base64
+        })
+      ]
+    });
+  }
+  if (text === null || text === undefined)
+    return /* @__PURE__ */ jsx("p", {
+      class: "quiet",
+      children: "null"
+    });
+  if (text === "")
+    return /* @__PURE__ */ jsx("p", {
+      class: "quiet",
+      children: "empty"
+    });
+  if (!isJson(text))
+    return /* @__PURE__ */ jsx("pre", {
+      children: visibleLines(text.replaceAll(\`\\r
+\`, \`
+\`))
+    });
+  return /* @__PURE__ */ jsx("pre", {
+    class: "json",
+    children: treeOf(prettyJson(text).values())
+  });
+}
+function treeOf(tokens) {
+  const parts = [];
+  for (let next = tokens.next();!next.done; next = tokens.next()) {
+    const { kind, text } = next.value;
+    if (kind !== "mark")
+      parts.push(/* @__PURE__ */ jsx("span", {
+        class: kind,
+        children: visibleLines(text)
+      }));
+    else if (text === "}" || text === "]")
+      break;
+    else if (text === "{" || text === "[")
+      parts.push(/* @__PURE__ */ jsx(Fold, {
+        open: text,
+        children: treeOf(tokens)
+      }));
+    else
+      parts.push(text);
+  }
+  return parts;
+}
+function Fold({ open, children }) {
+  const isFolded = useSignal(false);
+  return /* @__PURE__ */ jsxs(Fragment, {
+    children: [
+      children.length > 0 && /* @__PURE__ */ jsx("button", {
+        type: "button",
+        class: "fold",
+        "aria-label": open === "{" ? "Object" : "Array",
+        "aria-expanded": !isFolded.value,
+        onClick: () => isFolded.value = !isFolded.value
+      }),
+      open,
+      isFolded.value ? "…" : children,
+      open === "{" ? "}" : "]"
+    ]
+  });
+}
+
+function storedRecord({ timestamp, decodedKey, decodedValue, ...fields }) {
+  return {
+    ...fields,
+    timestamp: longOf(timestamp) ?? -1,
+    ...decodedKey === undefined ? {} : { decodedKey: printExact(decodedKey) },
+    ...decodedValue === undefined ? {} : { decodedValue: printExact(decodedValue) }
+  };
+}
+function decodedOf(record, part) {
+  return part === "key" ? record.decodedKey : record.decodedValue;
+}
+function textOf(record, part) {
+  const base64 = record[\`\${part}Base64\`];
+  return decodedOf(record, part) ?? (base64 === undefined ? record[part] ?? null : \`base64 \${base64}\`);
+}
+function columnsIn(text) {
+  return [...new Set(text.split(",").map((one) => one.trim()).filter((one) => one !== ""))];
+}
+function fieldOf(record, path) {
+  const [, part = "value", rest = ""] = /^(?:(key|value|headers)\\.)?(.*)$/s.exec(path);
+  if (part === "headers") {
+    const header = record.headers.findLast(({ key }) => key === rest);
+    return header?.value ?? header?.valueBase64 ?? "";
+  }
+  let value;
+  try {
+    value = parseExact(textOf(record, part) ?? "");
+  } catch {
+    return "";
+  }
+  for (const name of rest.replaceAll(/\\[(\\d+)\\]/g, ".$1").split(".")) {
+    const hasFields = isFields(value) || Array.isArray(value);
+    value = hasFields && Object.hasOwn(value, name) ? value[name] : undefined;
+  }
+  return value === undefined ? "" : typeof value === "string" ? value : printExact(value);
+}
+
+var SCHEMA_TYPES = {
+  AVRO: "Avro",
+  JSON: "JSON Schema",
+  PROTOBUF: "Protobuf"
+};
+function RecordPart({ record, part }) {
+  const title = part === "key" ? "Key" : "Value";
+  const decoded = decodedOf(record, part);
+  const schema = record[\`\${part}Schema\`];
+  const problem = record[\`\${part}Problem\`];
+  const shown = /* @__PURE__ */ jsxs("div", {
+    children: [
+      /* @__PURE__ */ jsx("h3", {
+        children: title
+      }),
+      problem !== undefined && /* @__PURE__ */ jsx(Note, {
+        children: visible(problem)
+      }),
+      decoded === undefined ? /* @__PURE__ */ jsx(ValueView, {
+        text: record[part],
+        base64: record[\`\${part}Base64\`]
+      }) : /* @__PURE__ */ jsx(ValueView, {
+        text: decoded,
+        base64: undefined
+      })
+    ]
+  });
+  if (schema === undefined)
+    return shown;
+  return /* @__PURE__ */ jsxs("div", {
+    class: "grid",
+    children: [
+      shown,
+      /* @__PURE__ */ jsx(SchemaView, {
+        schema,
+        title: \`Schema of the \${part}\`
+      })
+    ]
+  });
+}
+function SchemaView({ schema: { type, id, subject, version }, title }) {
+  const address = subject === undefined || version === undefined ? path("schemas", "ids", id) : \`\${path("subjects", subject, "versions", version)}?deleted=true\`;
+  const { answer, problem } = useAnswer(address);
+  return /* @__PURE__ */ jsxs("div", {
+    children: [
+      /* @__PURE__ */ jsx("h3", {
+        children: title
+      }),
+      /* @__PURE__ */ jsxs("p", {
+        class: "quiet small",
+        children: [
+          /* @__PURE__ */ jsx("span", {
+            class: "mono",
+            children: visible(subject ?? "")
+          }),
+          version !== undefined && \`, version \${version}\`,
+          " · ",
+          SCHEMA_TYPES[type] ?? type,
+          " · id ",
+          id
+        ]
+      }),
+      problem && /* @__PURE__ */ jsx("p", {
+        class: "quiet",
+        children: problem
+      }),
+      answer && /* @__PURE__ */ jsx(ValueView, {
+        text: answer.schema,
+        base64: undefined
+      })
+    ]
+  });
+}
+
+var MAX_ROWS3 = 300;
+var DIFF_MS = 2000;
+var LEVELS = ["BACKWARD", "FORWARD", "FULL"].flatMap((level) => [level, \`\${level}_TRANSITIVE\`]).concat("NONE");
+var typeOf = ({ schemaType = "AVRO" }) => SCHEMA_TYPES[schemaType] ?? schemaType;
+function linesOf({ schema }) {
+  return \`\${(isJson(schema) ? prettyJson(schema).map(({ text }) => text).join("") : schema).trimEnd()}
+\`;
+}
+function RegisterDialog({ latest, onDone, onClose }) {
+  const subject = useSignal(latest?.subject ?? "");
+  const schemaType = useSignal(latest?.schemaType ?? "AVRO");
+  const schema = useSignal(latest === undefined ? "" : linesOf(latest));
+  const verdict = useSignal(null);
+  const body = { schema: schema.value, schemaType: schemaType.value, references: latest?.references ?? [] };
+  const check = async () => {
+    const address = \`\${path("compatibility", "subjects", subject.value, "versions")}?verbose=true\`;
+    const { is_compatible: isGood, messages = [] } = await request("POST", address, body).catch((error) => ({ is_compatible: false, messages: [error.message] }));
+    verdict.value = {
+      of: body.schema,
+      isGood,
+      text: isGood ? "It is compatible." : \`It is not compatible: \${messages.join(" ")}\`
+    };
+  };
+  const register = async () => {
+    await request("POST", path("subjects", subject.value, "versions"), body);
+    onDone(subject.value);
+  };
+  return /* @__PURE__ */ jsxs(FormDialog, {
+    title: "Register a schema",
+    action: "Register",
+    wide: true,
+    ready: subject.value !== "" && schema.value !== "",
+    onSubmit: register,
+    onClose,
+    children: [
+      /* @__PURE__ */ jsx(TextField, {
+        label: "Subject",
+        value: subject,
+        disabled: latest !== undefined,
+        hint: "TOPIC-value or TOPIC-key"
+      }),
+      /* @__PURE__ */ jsx(Choice, {
+        label: "Type",
+        value: schemaType,
+        options: Object.entries(SCHEMA_TYPES)
+      }),
+      /* @__PURE__ */ jsx(TextArea, {
+        label: "Schema",
+        value: schema,
+        placeholder: "",
+        class: "tall"
+      }),
+      latest !== undefined && /* @__PURE__ */ jsx("div", {
+        children: /* @__PURE__ */ jsx("button", {
+          type: "button",
+          class: "button",
+          onClick: () => void check(),
+          children: "Check compatibility"
+        })
+      }),
+      verdict.value?.of === schema.value && /* @__PURE__ */ jsx(Note, {
+        tone: verdict.value.isGood ? "good" : "bad",
+        children: verdict.value.text
+      })
+    ]
+  });
+}
+function Schemas() {
+  const subjects = useAnswer("/schemas?latestOnly=true&subjectPrefix=:*:");
+  const find = useAddress("find");
+  return /* @__PURE__ */ jsxs(Fragment, {
+    children: [
+      /* @__PURE__ */ jsx(PageHead, {
+        title: "Schemas",
+        lead: "The subjects of the schema registry, each with its latest version.",
+        children: /* @__PURE__ */ jsx(DialogButton, {
+          label: "Register a schema",
+          look: "main-action",
+          children: (close) => /* @__PURE__ */ jsx(RegisterDialog, {
+            onDone: (subject) => goTo(["schemas", subject]),
+            onClose: close
+          })
+        })
+      }),
+      /* @__PURE__ */ jsxs("div", {
+        class: "stack",
+        children: [
+          /* @__PURE__ */ jsx(TextField, {
+            label: "Find",
+            type: "search",
+            value: find,
+            placeholder: "part of a subject"
+          }),
+          /* @__PURE__ */ jsx(Loaded, {
+            of: subjects,
+            children: (all) => {
+              const rows = all.filter(({ subject }) => subject.toLowerCase().includes(find.value.toLowerCase())).sort((a, b) => a.subject < b.subject ? -1 : 1);
+              return /* @__PURE__ */ jsxs(Panel, {
+                flush: true,
+                children: [
+                  rows.length === 0 ? /* @__PURE__ */ jsx(Empty, {
+                    title: "No subjects"
+                  }) : /* @__PURE__ */ jsx(ColumnTable, {
+                    label: "Subjects",
+                    rows: rows.slice(0, MAX_ROWS3),
+                    keyOf: ({ subject }) => subject,
+                    columns: [
+                      {
+                        head: "Subject",
+                        class: "wrap",
+                        cell: ({ subject }) => /* @__PURE__ */ jsx("a", {
+                          href: hrefOf(["schemas", subject]),
+                          children: visible(subject)
+                        })
+                      },
+                      { head: "Type", cell: typeOf },
+                      { head: "Version", class: "number", cell: ({ version }) => version },
+                      { head: "Id", class: "number", cell: ({ id }) => id }
+                    ]
+                  }),
+                  rows.length > MAX_ROWS3 && /* @__PURE__ */ jsxs("p", {
+                    class: "quiet more",
+                    children: [
+                      "The first ",
+                      MAX_ROWS3,
+                      " of ",
+                      rows.length,
+                      " are shown."
+                    ]
+                  })
+                ]
+              });
+            }
+          })
+        ]
+      })
+    ]
+  });
+}
+function Difference({ before, after }) {
+  const changes = diffLines(linesOf(before), linesOf(after), { timeout: DIFF_MS });
+  if (changes === undefined)
+    return /* @__PURE__ */ jsx(Note, {
+      children: "The versions are too different to compare."
+    });
+  return /* @__PURE__ */ jsx("pre", {
+    class: "difference",
+    children: changes.map(({ added, removed, value }, index) => {
+      const text = visibleLines(value).replaceAll(/^(?=.|\\n)/gm, added ? "+ " : removed ? "- " : "  ");
+      return added ? /* @__PURE__ */ jsx("ins", {
+        children: text
+      }, index) : removed ? /* @__PURE__ */ jsx("del", {
+        children: text
+      }, index) : text;
+    })
+  });
+}
+function CompatibilityDialog({ subject, level, onDone, onClose }) {
+  const chosen = useSignal(level);
+  const save = () => request("PUT", path("config", subject), { compatibility: chosen.value }).then(onDone);
+  return /* @__PURE__ */ jsx(FormDialog, {
+    title: "Compatibility of new versions",
+    action: "Set",
+    onSubmit: save,
+    onClose,
+    children: /* @__PURE__ */ jsx(Choice, {
+      label: "Level",
+      value: chosen,
+      options: LEVELS.map((one) => [one, one]),
+      hint: "BACKWARD: the new schema reads old data. FORWARD: the old one reads new data."
+    })
+  });
+}
+function Subject({ subject }) {
+  const versions = useAnswer(path("subjects", subject, "versions"));
+  const config = useAnswer(\`\${path("config", subject)}?defaultToGlobal=true\`);
+  const [chosen, compared] = [useAddress("version"), useAddress("compare")];
+  const numbers = versions.answer?.map(String) ?? [];
+  const useVersion = (version) => useAnswer(version ? path("subjects", subject, "versions", version) : null);
+  const { answer: latest } = useVersion(numbers.at(-1));
+  const shown = useVersion(chosen.value || numbers.at(-1));
+  const other = useVersion(compared.value);
+  const level = config.answer?.compatibilityLevel;
+  const options = numbers.toReversed().map((one) => [one, one]);
+  return /* @__PURE__ */ jsxs(Fragment, {
+    children: [
+      /* @__PURE__ */ jsxs(PageHead, {
+        title: subject,
+        crumb: { label: "Schemas", href: "#/schemas" },
+        lead: level && \`Compatibility: \${level}\`,
+        children: [
+          level && /* @__PURE__ */ jsx(DialogButton, {
+            label: "Change compatibility",
+            children: (close) => /* @__PURE__ */ jsx(CompatibilityDialog, {
+              subject,
+              level,
+              onDone: config.askAgain,
+              onClose: close
+            })
+          }),
+          latest && /* @__PURE__ */ jsx(DialogButton, {
+            label: "New version",
+            look: "main-action",
+            children: (close) => /* @__PURE__ */ jsx(RegisterDialog, {
+              latest,
+              onDone: versions.askAgain,
+              onClose: close
+            })
+          })
+        ]
+      }),
+      /* @__PURE__ */ jsx(Loaded, {
+        of: versions,
+        children: () => /* @__PURE__ */ jsxs("div", {
+          class: "stack",
+          children: [
+            /* @__PURE__ */ jsxs("div", {
+              class: "row end",
+              children: [
+                /* @__PURE__ */ jsx(Choice, {
+                  label: "Version",
+                  value: chosen,
+                  options: [["", "latest"], ...options],
+                  class: "narrow"
+                }),
+                /* @__PURE__ */ jsx(Choice, {
+                  label: "Compare with",
+                  value: compared,
+                  options: [["", "none"], ...options],
+                  class: "narrow"
+                })
+              ]
+            }),
+            other.problem !== null && /* @__PURE__ */ jsx(Note, {
+              tone: "bad",
+              children: other.problem
+            }),
+            /* @__PURE__ */ jsx(Loaded, {
+              of: shown,
+              children: (version) => /* @__PURE__ */ jsxs(Panel, {
+                title: \`Version \${version.version}\`,
+                aside: \`\${typeOf(version)}, id \${version.id}\`,
+                children: [
+                  other.answer === null ? /* @__PURE__ */ jsx(ValueView, {
+                    text: version.schema,
+                    base64: undefined
+                  }) : /* @__PURE__ */ jsx(Difference, {
+                    before: other.answer,
+                    after: version
+                  }),
+                  version.references?.map((one) => /* @__PURE__ */ jsxs("p", {
+                    class: "small",
+                    children: [
+                      "Refers to",
+                      " ",
+                      /* @__PURE__ */ jsx("a", {
+                        href: hrefOf(["schemas", one.subject], { version: String(one.version) }),
+                        children: visible(one.name)
+                      })
+                    ]
+                  }, one.name))
+                ]
+              })
+            })
+          ]
+        })
+      })
+    ]
+  });
+}
+
+var roles = { leader: "leads", "in-sync": "in sync", behind: "not in sync" };
+function roleOf({ leader, isr }, broker) {
+  if (leader === broker)
+    return "leader";
+  return isr.includes(broker) ? "in-sync" : "behind";
+}
+function Gate({ partition, broker, children }) {
+  const role = roleOf(partition, broker);
+  const title = \`\${partition.topic}-\${partition.index}: broker \${broker} \${roles[role]}\`;
+  return /* @__PURE__ */ jsx("span", {
+    class: \`gate \${role}\`,
+    title,
+    children
+  });
 }
 
 var MAX_TOPICS = 100;
@@ -1604,12 +3229,15 @@ function BrokerCard({ broker }) {
       /* @__PURE__ */ jsxs("div", {
         class: "row",
         children: [
-          /* @__PURE__ */ jsxs("h3", {
+          /* @__PURE__ */ jsx("h3", {
             class: "broker-name",
-            children: [
-              "Broker ",
-              id
-            ]
+            children: /* @__PURE__ */ jsxs("a", {
+              href: hrefOf(["brokers", id]),
+              children: [
+                "Broker ",
+                id
+              ]
+            })
           }),
           /* @__PURE__ */ jsx(BrokerState, {
             broker
@@ -1680,7 +3308,8 @@ function Brokers() {
     children: [
       /* @__PURE__ */ jsx(PageHead, {
         title: "Brokers",
-        lead: "Who is there, who leads, and whose copies are in sync. Controllers vote on the metadata; one of them is active."
+        lead: "The brokers with their leaders and replicas. Controllers vote on the metadata; one of them is active.",
+        children: brokers.length > 1 && /* @__PURE__ */ jsx(BalanceButton, {})
       }),
       /* @__PURE__ */ jsxs("div", {
         class: "stack",
@@ -1696,7 +3325,8 @@ function Brokers() {
               class: "rack",
               "aria-label": rack === NO_RACK ? rack : \`Rack \${rack}\`,
               children: [
-                (racks.size > 1 || rack !== NO_RACK) && /* @__PURE__ */ jsx("h2", {
+                /* @__PURE__ */ jsx("h2", {
+                  class: racks.size > 1 || rack !== NO_RACK ? "" : "hidden",
                   children: rack
                 }),
                 /* @__PURE__ */ jsx("div", {
@@ -2241,97 +3871,6 @@ function clockOf(seconds) {
   return clock(new Date(seconds * 1000));
 }
 
-
-function messageOf(error) {
-  return error instanceof Error ? error.message : String(error);
-}
-
-function FormDialog({ title, action, danger, ready = true, wide, onSubmit, onClose, children }) {
-  const element = useRef(null);
-  useEffect(() => {
-    const opener = document.activeElement;
-    element.current?.showModal();
-    return () => opener?.isConnected && opener.focus();
-  }, []);
-  const busy = useSignal(false);
-  const problem = useSignal(null);
-  const submit = async (event) => {
-    event.preventDefault();
-    if (busy.value || !ready)
-      return;
-    busy.value = true;
-    problem.value = null;
-    try {
-      if (await onSubmit() !== "stay")
-        onClose();
-    } catch (error) {
-      problem.value = messageOf(error);
-    } finally {
-      busy.value = false;
-    }
-  };
-  return /* @__PURE__ */ jsx("dialog", {
-    ref: element,
-    class: wide ? "wide" : "",
-    "aria-label": title,
-    onClose,
-    children: /* @__PURE__ */ jsxs("form", {
-      onSubmit: (event) => void submit(event),
-      children: [
-        /* @__PURE__ */ jsx("h2", {
-          children: title
-        }),
-        children,
-        problem.value !== null && /* @__PURE__ */ jsx(Note, {
-          tone: "bad",
-          children: problem.value
-        }),
-        /* @__PURE__ */ jsxs("div", {
-          class: "actions",
-          children: [
-            /* @__PURE__ */ jsx("button", {
-              type: "button",
-              class: "button",
-              onClick: onClose,
-              children: "Cancel"
-            }),
-            /* @__PURE__ */ jsx("button", {
-              type: "submit",
-              class: \`button main-action \${danger ? "danger" : ""}\`,
-              disabled: !ready || busy.value,
-              children: busy.value ? "Working…" : action
-            })
-          ]
-        })
-      ]
-    })
-  });
-}
-function DeleteDialog({ title, name, address, list, onClose, children }) {
-  const typed = useSignal("");
-  const remove = async () => {
-    await request("DELETE", address);
-    goTo([list]);
-  };
-  return /* @__PURE__ */ jsxs(FormDialog, {
-    title,
-    action: "Delete permanently",
-    danger: true,
-    ready: typed.value === name,
-    onSubmit: remove,
-    onClose,
-    children: [
-      /* @__PURE__ */ jsx("p", {
-        children
-      }),
-      /* @__PURE__ */ jsx(TextField, {
-        label: \`Type \${name} to confirm\`,
-        value: typed
-      })
-    ]
-  });
-}
-
 var ALL = "";
 function Moves({ moves }) {
   if (moves.length === 0)
@@ -2520,33 +4059,6 @@ function GroupStores({ groupId }) {
   });
 }
 
-function useAnswer(address, { everyMs, after } = {}) {
-  const answer = useSignal(null);
-  const problem = useSignal(null);
-  const asked = useSignal(0);
-  useEffect(() => {
-    if (address === null)
-      return;
-    const stop = new AbortController;
-    const ask = async () => {
-      try {
-        answer.value = await request("GET", address, undefined, stop.signal);
-        problem.value = null;
-      } catch (error) {
-        if (!stop.signal.aborted)
-          problem.value = messageOf(error);
-      }
-    };
-    ask();
-    const timer = everyMs === undefined ? undefined : setInterval(ask, everyMs);
-    return () => {
-      stop.abort();
-      clearInterval(timer);
-    };
-  }, [address, everyMs, after, asked.value]);
-  return { answer: answer.value, problem: problem.value, askAgain: () => asked.value++ };
-}
-
 var ASSIGNORS = "sluice-stream-";
 function GroupTopology({ group: { groupId, assignor } }) {
   const address = assignor.startsWith(ASSIGNORS) ? path("consumer-groups", groupId) : null;
@@ -2561,56 +4073,7 @@ function GroupTopology({ group: { groupId, assignor } }) {
   });
 }
 
-var TOPIC = "__sluice_streams";
-var REFRESH_MS = 5000;
-var REPORTS = "10000";
-var tones = { running: "good", failing: "bad" };
-var query = new URLSearchParams({ key: "instance/", from: \`-\${REPORTS}\`, limit: REPORTS });
-var ADDRESS = \`\${path("topics", TOPIC, "records")}?\${query}\`;
-function reportIn(value) {
-  try {
-    return JSON.parse(value ?? "null");
-  } catch {
-    return null;
-  }
-}
-function Programs({ only }) {
-  const isThere = topicShapes.value.some(({ name }) => name === TOPIC);
-  const { answer } = useAnswer(isThere ? ADDRESS : null, {
-    everyMs: REFRESH_MS
-  });
-  const alive = new Set(brokerViews.value.filter(({ isFenced }) => !isFenced).map(({ id }) => String(id)));
-  const newest = new Map(answer?.records.map(({ key, value }) => [key, value]));
-  const rows = [...newest].flatMap(([key, value]) => {
-    const [, program = "", broker = ""] = key.split("/");
-    const report = alive.has(broker) && (only ?? program) === program ? reportIn(value) : null;
-    return report === null ? [] : [{ key, program, broker, ...report }];
-  }).sort((a, b) => a.key < b.key ? -1 : 1);
-  if (rows.length === 0)
-    return null;
-  return /* @__PURE__ */ jsx(Panel, {
-    title: "Programs on brokers",
-    flush: true,
-    children: /* @__PURE__ */ jsx(ColumnTable, {
-      label: "Programs on brokers",
-      rows,
-      keyOf: ({ key }) => key,
-      columns: [
-        { head: "Program", cell: ({ program }) => /* @__PURE__ */ jsx("a", {
-          href: hrefOf(["groups", program]),
-          children: program
-        }) },
-        { head: "Broker", class: "number", cell: ({ broker }) => broker },
-        { head: "State", cell: ({ state }) => /* @__PURE__ */ jsx(Chip, {
-          tone: tones[state] ?? "warn",
-          children: state
-        }) },
-        { head: "Tasks", cell: ({ tasks }) => tasks.join(", ") },
-        { head: "Last error", class: "wrap", cell: ({ reason, lastError }) => reason ?? lastError ?? "" }
-      ]
-    })
-  });
-}
+var MAX_GROUPS2 = 2000;
 
 var tones2 = { Stable: "good", Empty: "plain", Dead: "bad" };
 function GroupState({ state }) {
@@ -2684,6 +4147,18 @@ function Groups() {
               order: "-lag"
             })
           }),
+          all.length === MAX_GROUPS2 && /* @__PURE__ */ jsxs("p", {
+            class: "quiet",
+            children: [
+              "Only the first ",
+              count(MAX_GROUPS2),
+              " groups are shown; ",
+              /* @__PURE__ */ jsx("code", {
+                children: "sluice group list"
+              }),
+              " shows all."
+            ]
+          }),
           /* @__PURE__ */ jsx(Programs, {})
         ]
       })
@@ -2696,11 +4171,7 @@ function ownerOf(group, topic, partition) {
   return owner?.clientId ?? UNKNOWN;
 }
 function Positions({ group }) {
-  const ends = endsOfGroups.value;
-  const rows = group.committed.toSorted((a, b) => a.topic === b.topic ? a.partition - b.partition : a.topic < b.topic ? -1 : 1).map((place) => {
-    const end = ends.get(\`\${place.topic}/\${place.partition}\`) ?? -1;
-    return { ...place, end, lag: end < 0 ? null : Math.max(0, end - place.offset) };
-  });
+  const rows = group.committed.map((place, index) => ({ ...place, end: group.ends[index] ?? null, lag: group.lags[index] ?? null })).sort((a, b) => a.topic === b.topic ? a.partition - b.partition : a.topic < b.topic ? -1 : 1);
   if (rows.length === 0) {
     return /* @__PURE__ */ jsx(Empty, {
       title: "No committed offsets yet",
@@ -2883,14 +4354,14 @@ function Group() {
         children: [
           /* @__PURE__ */ jsx("button", {
             type: "button",
-            class: "button",
+            class: "button changes",
             disabled: isBusy,
             onClick: () => dialog.value = "reset",
             children: "Move positions"
           }),
           /* @__PURE__ */ jsx("button", {
             type: "button",
-            class: "button danger",
+            class: "button changes danger",
             disabled: isBusy,
             onClick: () => dialog.value = "delete",
             children: "Delete"
@@ -3458,7 +4929,7 @@ function Totals() {
       { label: "Records to groups", value: rate(latestRate("out")) },
       { label: "Lag of all groups", value: compact(lag) },
       { label: "Stored, one copy", value: bytes(stored) },
-      { label: "Clients here", value: count(now?.local?.totals.connections) }
+      ...now?.local ? [{ label: "Clients here", value: count(now.local.totals.connections) }] : []
     ]
   });
 }
@@ -3531,6 +5002,7 @@ var charts = [
 ];
 function Overview() {
   const isEmpty = layout.value !== null && topicViews.value.every(({ isInternal }) => isInternal);
+  const hasNode = layout.value?.nodeId !== -1 && pulse.value?.isQuorumHidden !== true;
   const node = layout.value?.nodeId ?? UNKNOWN;
   return /* @__PURE__ */ jsxs(Fragment, {
     children: [
@@ -3548,7 +5020,7 @@ function Overview() {
           /* @__PURE__ */ jsxs("div", {
             class: "grid",
             children: [
-              charts.map(({ aside, ...chart }) => /* @__PURE__ */ jsx(Panel, {
+              charts.slice(0, hasNode ? undefined : 1).map(({ aside, ...chart }) => /* @__PURE__ */ jsx(Panel, {
                 title: chart.title,
                 aside: aside(node),
                 children: /* @__PURE__ */ jsx(Chart, {
@@ -3575,7 +5047,7 @@ function Overview() {
               })
             ]
           }),
-          /* @__PURE__ */ jsx(NodePanel, {})
+          hasNode && /* @__PURE__ */ jsx(NodePanel, {})
         ]
       })
     ]
@@ -3748,6 +5220,7 @@ function Troubled() {
 function Quorum() {
   beat.value;
   const quorum = pulse.value?.quorum ?? null;
+  const isHidden = pulse.value?.isQuorumHidden === true;
   const others = (quorum?.replicas ?? []).filter(({ id }) => id !== quorum?.leaderId);
   return /* @__PURE__ */ jsxs(Fragment, {
     children: [
@@ -3762,12 +5235,12 @@ function Quorum() {
             items: [
               {
                 label: "Leader",
-                value: quorum === null ? "none" : \`Node \${quorum.leaderId}\`,
-                tone: quorum ? undefined : "bad"
+                value: isHidden ? "not visible" : quorum === null ? "none" : \`Node \${quorum.leaderId}\`,
+                tone: quorum || isHidden ? undefined : "bad"
               },
               { label: "Epoch", value: count(quorum?.leaderEpoch) },
               { label: "High watermark", value: count(quorum?.highWatermark) },
-              { label: "Applied here", value: count(pulse.value?.metadataOffset) }
+              ...pulse.value?.metadataOffset === -1 ? [] : [{ label: "Applied here", value: count(pulse.value?.metadataOffset) }]
             ]
           }),
           /* @__PURE__ */ jsx(Panel, {
@@ -3808,8 +5281,177 @@ function Quorum() {
 }
 
 
+var MAX_WRITERS = 200;
+function Readers({ topic }) {
+  const rows = groupViews.value.flatMap(({ groupId, state, members, committed, lags }) => {
+    const own = lags.filter((_, index) => committed[index].topic === topic);
+    const reading = members.filter(({ assigned }) => assigned.some((one) => one.topic === topic)).length;
+    return own.length + reading === 0 ? [] : [{ groupId, state, reading, lag: totalLag(own) }];
+  });
+  if (rows.length === 0)
+    return /* @__PURE__ */ jsx(Empty, {
+      title: "No group reads this topic"
+    });
+  return /* @__PURE__ */ jsx(ColumnTable, {
+    label: "Readers",
+    rows,
+    keyOf: ({ groupId }) => groupId,
+    columns: [
+      {
+        head: "Group",
+        cell: ({ groupId }) => /* @__PURE__ */ jsx("a", {
+          href: hrefOf(["groups", groupId]),
+          children: visible(groupId)
+        })
+      },
+      { head: "Lag", class: "number", cell: ({ lag }) => count(lag) },
+      { head: "State", cell: GroupState },
+      { head: "Members", class: "number", cell: ({ reading }) => reading },
+      {
+        head: "Consumes",
+        class: "number",
+        cell: ({ groupId }) => rate(latestRate(\`out:\${topic}>\${groupId}\`))
+      }
+    ]
+  });
+}
+function Writers({ producers }) {
+  const rows = [...Map.groupBy(producers, ({ producerId }) => printExact(producerId))].map(([id, all]) => ({
+    id,
+    partitions: all.map(({ partition }) => partition).join(", "),
+    lastMs: Math.max(...all.map(({ lastTimestamp }) => Number(plainNumber(lastTimestamp)))),
+    isOpen: all.some(({ transactionStartOffset }) => transactionStartOffset !== null)
+  })).sort((a, b) => b.lastMs - a.lastMs);
+  if (rows.length === 0)
+    return /* @__PURE__ */ jsx(Empty, {
+      title: "No known producer has written to this topic"
+    });
+  return /* @__PURE__ */ jsx(ColumnTable, {
+    label: "Writers",
+    rows: rows.slice(0, MAX_WRITERS),
+    keyOf: ({ id }) => id,
+    columns: [
+      { head: "Producer id", cell: ({ id }) => id },
+      { head: "Last record", cell: ({ lastMs }) => timestamp(lastMs) },
+      { head: "Partitions", class: "wrap", cell: ({ partitions }) => partitions },
+      { head: "Transaction", cell: ({ isOpen }) => isOpen ? "open" : "" }
+    ]
+  });
+}
+function TopicClients({ topic }) {
+  const producers = useAnswer(path("topics", topic, "producers"), {
+    everyMs: 5000
+  });
+  return /* @__PURE__ */ jsxs("div", {
+    class: "stack",
+    children: [
+      /* @__PURE__ */ jsx(Panel, {
+        title: "Readers",
+        flush: true,
+        aside: /* @__PURE__ */ jsx("a", {
+          href: hrefOf(["access", "check"], { resource: \`topic:\${topic}\` }),
+          children: "who may use this topic"
+        }),
+        children: /* @__PURE__ */ jsx(Readers, {
+          topic
+        })
+      }),
+      /* @__PURE__ */ jsx(Loaded, {
+        of: producers,
+        children: (answer) => /* @__PURE__ */ jsx(Panel, {
+          title: "Writers",
+          flush: true,
+          aside: \`the latest \${MAX_WRITERS}; brokers track only idempotent and transactional producers\`,
+          children: /* @__PURE__ */ jsx(Writers, {
+            ...answer
+          })
+        })
+      })
+    ]
+  });
+}
+var limits = [["latest", "all records"], ["time", "records before a time"], [
+  "offset",
+  "records before an offset"
+], ["tail", "all but the last records"]];
+function TrimDialog({ topic, partitions, onClose }) {
+  const [kind, limit, partition, typed] = [useSignal("latest"), useSignal(""), useSignal(""), useSignal("")];
+  const positions = {
+    latest: () => "latest",
+    time: () => \`@\${new Date(limit.value).getTime()}\`,
+    offset: () => limit.value,
+    tail: () => \`-\${limit.value}\`
+  };
+  const trim = async () => {
+    const only = partition.value === "" ? {} : { partitions: [Number(partition.value)] };
+    await request("POST", path("topics", topic, "trim"), { before: positions[kind.value](), ...only });
+  };
+  const numbers = Array.from({ length: partitions }, (_, index) => [String(index), String(index)]);
+  return /* @__PURE__ */ jsxs(FormDialog, {
+    title: "Trim this topic",
+    action: "Delete records",
+    danger: true,
+    ready: typed.value === topic && (kind.value === "latest" || limit.value !== ""),
+    onSubmit: trim,
+    onClose,
+    children: [
+      /* @__PURE__ */ jsx("p", {
+        children: "The topic and its offsets stay. This cannot be undone."
+      }),
+      /* @__PURE__ */ jsx(Choice, {
+        label: "Delete",
+        value: kind,
+        options: limits
+      }),
+      kind.value === "time" && /* @__PURE__ */ jsx(TextField, {
+        label: "Time",
+        type: "datetime-local",
+        value: limit
+      }),
+      (kind.value === "offset" || kind.value === "tail") && /* @__PURE__ */ jsx(TextField, {
+        label: kind.value === "offset" ? "First offset to keep" : "Records to keep in each partition",
+        type: "number",
+        min: 0,
+        value: limit
+      }),
+      /* @__PURE__ */ jsx(Choice, {
+        label: "Partition",
+        value: partition,
+        options: [["", "all"], ...numbers]
+      }),
+      /* @__PURE__ */ jsx(TextField, {
+        label: \`Type \${topic} to confirm\`,
+        value: typed
+      })
+    ]
+  });
+}
+function CloneDialog({ topic, onClose }) {
+  const to = useSignal(\`\${topic}-copy\`);
+  const clone = () => request("POST", path("topics", topic, "clone"), { to: to.value }).then(() => goTo(["topics", to.value]));
+  return /* @__PURE__ */ jsxs(FormDialog, {
+    title: "Clone this topic",
+    action: "Create",
+    ready: to.value !== "",
+    onSubmit: clone,
+    onClose,
+    children: [
+      /* @__PURE__ */ jsx("p", {
+        children: 'The new topic gets the same partitions, replicas and configs. To copy records, use "Send all matches again" under Records.'
+      }),
+      /* @__PURE__ */ jsx(TextField, {
+        label: "Name",
+        value: to
+      })
+    ]
+  });
+}
+
 function HeaderFields({ headers }) {
-  const change = (at, part) => headers.value = headers.value.map((one, index) => index === at ? { ...one, ...part } : one);
+  const change = (at, part, text) => headers.value = headers.value.map((one, index) => {
+    const field = part === "value" && one.valueBase64 !== undefined ? "valueBase64" : part;
+    return index === at ? { ...one, [field]: text } : one;
+  });
   return /* @__PURE__ */ jsxs("fieldset", {
     class: "field",
     children: [
@@ -3817,7 +5459,7 @@ function HeaderFields({ headers }) {
         class: "label",
         children: "Headers"
       }),
-      headers.value.map(({ key, value }, index) => /* @__PURE__ */ jsxs("div", {
+      headers.value.map(({ key, value, valueBase64 }, index) => /* @__PURE__ */ jsxs("div", {
         class: "header-row",
         children: [
           ["key", "value"].map((part) => /* @__PURE__ */ jsx("input", {
@@ -3826,8 +5468,9 @@ function HeaderFields({ headers }) {
             spellcheck: false,
             "aria-label": \`\${part === "key" ? "Name" : "Value"} of header \${index + 1}\`,
             placeholder: part === "key" ? "name" : "value",
-            value: part === "key" ? key : value,
-            onInput: (event) => change(index, { [part]: event.currentTarget.value })
+            value: part === "key" ? key : value ?? valueBase64 ?? "",
+            title: part === "value" && valueBase64 !== undefined ? "Base64" : undefined,
+            onInput: (event) => change(index, part, event.currentTarget.value)
           }, part)),
           /* @__PURE__ */ jsx("button", {
             type: "button",
@@ -3858,7 +5501,7 @@ function jsonOf(text) {
 }
 function ProduceDialog({ topic, onClose }) {
   const subject = \`\${topic.name}-value\`;
-  const { answer: subjects } = useAnswer(\`/subjects?\${new URLSearchParams({ subjectPrefix: subject })}\`);
+  const { answer: subjects } = useAnswer(hasRegistry.value ? \`/subjects?\${new URLSearchParams({ subjectPrefix: subject })}\` : null);
   const hasSchema = subjects?.includes(subject) === true;
   const usesSchema = useSignal(true);
   const key = useSignal("");
@@ -3923,168 +5566,311 @@ function ProduceDialog({ topic, onClose }) {
 
 
 
-function storedRecord({ timestamp, decodedKey, decodedValue, ...fields }) {
+function cellOf(text) {
+  const isFormula = /^(\\s*[=+\\-@]|[\\t\\r\\n])/.test(text) && !/^-\\d+(\\.\\d+)?$/.test(text);
+  return /^[\\d.-]*$/.test(text) && !isFormula ? text : \`"\${isFormula ? "'" : ""}\${text.replaceAll('"', '""')}"\`;
+}
+var rowOf = (cells) => \`\${cells.map(cellOf).join(",")}\\r
+\`;
+var exportFormats = {
+  jsonl: { mediaType: "application/x-ndjson", head: () => "", line: (record) => \`\${printExact(record)}
+\` },
+  csv: {
+    mediaType: "text/csv",
+    head: (columns) => \`\\uFEFF\${rowOf(["partition", "offset", "timestamp", "key", ...columns, "value", "headers"])}\`,
+    line(json, columns) {
+      const record = storedRecord(json);
+      return rowOf([
+        ...[record.partition, record.offset, record.timestamp].map(String),
+        textOf(record, "key") ?? "",
+        ...columns.map((path) => fieldOf(record, path)),
+        textOf(record, "value") ?? "",
+        record.headers.length === 0 ? "" : printExact(record.headers)
+      ]);
+    }
+  }
+};
+
+function useTarget(topic) {
+  return { cluster: useSignal(""), topic: useSignal(topic) };
+}
+function TargetFields2({ target: { cluster, topic } }) {
+  const { answer, problem } = useAnswer(\`/\${cluster.value}topics\`);
+  const names = answer?.topics.map(({ name }) => name);
+  if (names !== undefined && topic.value !== "" && !names.includes(topic.value))
+    topic.value = "";
+  const { cluster: own, clusters = [] } = session.value.remote ?? {};
+  return /* @__PURE__ */ jsxs(Fragment, {
+    children: [
+      clusters.length > 1 && /* @__PURE__ */ jsx(Choice, {
+        label: "To cluster",
+        value: cluster,
+        options: clusters.map(({ name, href }) => [name === own ? "" : href, name]),
+        hint: cluster.value === "" ? undefined : "Schema ids are copied unchanged; the other registry must know them."
+      }),
+      /* @__PURE__ */ jsx(Choice, {
+        label: "To topic",
+        value: topic,
+        options: [["", "choose one"], ...(names ?? [topic.value]).map((name) => [name, name])]
+      }),
+      problem !== null && /* @__PURE__ */ jsx(Note, {
+        tone: "bad",
+        children: problem
+      })
+    ]
+  });
+}
+function copyOf({ key, keyBase64, value, valueBase64, headers }) {
+  return { key, keyBase64, value, valueBase64, headers };
+}
+async function sendRecords(to, records) {
+  const address = \`/\${to.cluster}\${path("topics", to.topic, "produce").slice(1)}\`;
+  const answer = await request("POST", address, {
+    records
+  });
+  const refused = answer.records.filter(({ problem }) => problem !== undefined);
+  if (refused.length === 0)
+    return records.length;
+  throw new Error(\`\${refused.length} of \${records.length} records were refused: \${refused[0].problem.detail}\`);
+}
+function usePart(record, part) {
+  const schema = record[\`\${part}Schema\`];
+  const base64 = record[\`\${part}Base64\`];
+  const original = (schema && decodedOf(record, part)) ?? base64 ?? record[part] ?? "";
+  const text = useSignal(original);
+  const isEdited = text.value !== original;
   return {
-    ...fields,
-    timestamp: longOf(timestamp) ?? -1,
-    ...decodedKey === undefined ? {} : { decodedKey: printExact(decodedKey) },
-    ...decodedValue === undefined ? {} : { decodedValue: printExact(decodedValue) }
+    text,
+    hint: schema ? \`JSON, written with schema \${schema.id}\` : base64 === undefined ? undefined : "Base64",
+    staleHeader: isEdited && schema ? \`__\${part}_schema_id\` : null,
+    changes() {
+      if (!isEdited)
+        return {};
+      if (!schema)
+        return { [base64 === undefined ? part : \`\${part}Base64\`]: text.value };
+      return {
+        [part]: jsonOf(text.value),
+        [\`\${part}Base64\`]: undefined,
+        [\`\${part}Schema\`]: { id: schema.id }
+      };
+    }
   };
 }
-function decodedOf(record, part) {
-  return part === "key" ? record.decodedKey : record.decodedValue;
-}
-
-var UNPROCESSABLE = 422;
-async function readPage(topic, partition, position, { limit, readAs }) {
-  const read = async (offset) => {
-    const query = new URLSearchParams({ offset, limit: String(limit), ...readAs });
-    const address = \`\${path("topics", topic, "partitions", partition)}/consume?\${query}\`;
-    const page = await request("GET", address);
-    return { ...page, records: page.records.map(storedRecord) };
+function SendAgainDialog({ record, onClose }) {
+  const target = useTarget(record.topic);
+  const [key, value] = [usePart(record, "key"), usePart(record, "value")];
+  const headers = useSignal(record.headers);
+  const sentTo = useSignal(null);
+  const send = async () => {
+    const kept = headers.value.filter((one) => one.key !== key.staleHeader && one.key !== value.staleHeader);
+    const to = { cluster: target.cluster.value, topic: target.topic.value };
+    await sendRecords(to, [{ ...copyOf(record), ...key.changes(), ...value.changes(), headers: kept }]);
+    sentTo.value = to.topic;
+    return "stay";
   };
-  try {
-    return await read(position);
-  } catch (error) {
-    const isOutside = error instanceof ApiError && error.status === UNPROCESSABLE && /^\\d+$/.test(position);
-    if (!isOutside)
-      throw error;
-    const bounds = await read("latest");
-    return Number(position) < bounds.startOffset ? await read(String(bounds.startOffset)) : bounds;
-  }
+  return /* @__PURE__ */ jsxs(FormDialog, {
+    title: "Send this record again",
+    action: "Send",
+    ready: target.topic.value !== "",
+    closing: sentTo.value === null ? "Cancel" : "Close",
+    onSubmit: send,
+    onClose,
+    children: [
+      /* @__PURE__ */ jsx(TargetFields2, {
+        target
+      }),
+      /* @__PURE__ */ jsx(TextArea, {
+        label: "Key",
+        value: key.text,
+        hint: key.hint,
+        class: "short",
+        placeholder: record.key === null ? "null" : ""
+      }),
+      /* @__PURE__ */ jsx(TextArea, {
+        label: "Value",
+        value: value.text,
+        hint: value.hint,
+        placeholder: record.value === null ? "null" : ""
+      }),
+      /* @__PURE__ */ jsx(HeaderFields, {
+        headers
+      }),
+      sentTo.value !== null && /* @__PURE__ */ jsxs(Note, {
+        tone: "good",
+        children: [
+          "Sent to ",
+          sentTo.value,
+          "."
+        ]
+      })
+    ]
+  });
 }
 
-var SEARCH_PAGE = 500;
-var MAX_SCANNED = 20000;
+var MAX_EXPORT_LENGTH = 1e9;
+var REQUEST_LENGTH = 250000;
+function useAllMatches(search) {
+  const stop = useMemo(() => new AbortController, []);
+  useEffect(() => () => stop.abort(), []);
+  const status = useSignal("");
+  const forEach = async (take) => {
+    let matches = 0;
+    for await (const { records, progress } of search.allMatches(stop.signal)) {
+      await take(records, stop.signal);
+      matches += records.length;
+      status.value = \`\${plural(matches, "match", "matches")}; read \${count(progress.covered)} of \${count(progress.total)}\`;
+    }
+  };
+  return { forEach, status: /* @__PURE__ */ jsx("p", {
+    class: "quiet",
+    role: "status",
+    children: status.value
+  }) };
+}
+function ExportDialog({ search, columns, onClose }) {
+  const ending = useSignal("jsonl");
+  const { forEach, status } = useAllMatches(search);
+  const save = async () => {
+    const name = \`\${search.topic}.\${ending.value}\`;
+    const { mediaType, head, line } = exportFormats[ending.value];
+    const parts = [new Blob([head(columns)])];
+    let length = 0;
+    await forEach((records) => {
+      const text = records.map((record) => line(record, columns)).join("");
+      if ((length += text.length) > MAX_EXPORT_LENGTH) {
+        throw new Error("The export is larger than 1 GB; use sluice consume --filter.");
+      }
+      parts.push(new Blob([text]));
+    });
+    const href = URL.createObjectURL(new Blob(parts, { type: mediaType }));
+    Object.assign(document.createElement("a"), { href, download: name }).click();
+    setTimeout(() => URL.revokeObjectURL(href), 60000);
+  };
+  return /* @__PURE__ */ jsxs(FormDialog, {
+    title: "Export all matches",
+    action: "Export",
+    onSubmit: save,
+    onClose,
+    children: [
+      /* @__PURE__ */ jsx(Choice, {
+        label: "Format",
+        value: ending,
+        options: [["jsonl", "JSON lines"], ["csv", "CSV"]],
+        hint: ending.value === "csv" ? "With your columns. Text that begins like a formula gets an apostrophe." : "The exact bytes; sluice produce --format json reads it."
+      }),
+      status
+    ]
+  });
+}
+function SendAllDialog({ search, onClose }) {
+  const target = useTarget("");
+  const { forEach, status } = useAllMatches(search);
+  const sent = useSignal(null);
+  const send = async () => {
+    const to = { cluster: target.cluster.value, topic: target.topic.value };
+    let stored = 0;
+    await forEach(async (records, stop) => {
+      const copies = records.map(storedRecord).map(copyOf);
+      while (copies.length > 0 && !stop.aborted) {
+        let length = 0;
+        const beyond = copies.findIndex((one) => (length += printExact(one).length) > REQUEST_LENGTH);
+        stored += await sendRecords(to, copies.splice(0, beyond < 0 ? copies.length : Math.max(1, beyond)));
+      }
+    }).catch((error) => {
+      throw new Error(\`Stopped after \${plural(stored, "record")}: \${messageOf(error)}\`);
+    });
+    sent.value = stored;
+    return "stay";
+  };
+  return /* @__PURE__ */ jsxs(FormDialog, {
+    title: "Send all matches again",
+    action: "Send",
+    ready: target.topic.value !== "" && sent.value === null,
+    closing: sent.value === null ? "Cancel" : "Close",
+    onSubmit: send,
+    onClose,
+    children: [
+      /* @__PURE__ */ jsx("p", {
+        children: "Every match up to the present end is sent with its key, value and headers, and a new timestamp."
+      }),
+      /* @__PURE__ */ jsx(TargetFields2, {
+        target
+      }),
+      status,
+      sent.value !== null && /* @__PURE__ */ jsxs(Note, {
+        tone: "good",
+        children: [
+          "Sent ",
+          plural(sent.value, "record"),
+          "."
+        ]
+      })
+    ]
+  });
+}
 
-class RecordScan {
-  found = [];
-  scanned = 0;
-  #options;
-  #read;
-  #cursors;
-  constructor(options, read) {
-    this.#options = options;
-    this.#read = read;
-    this.#cursors = options.partitions.map((partition) => ({ partition, range: null, isDone: false }));
-  }
-  get isDone() {
-    return this.#cursors.every(({ isDone }) => isDone);
-  }
-  async run(signal, onProgress) {
-    const { wanted } = this.#options;
-    const scanned = this.scanned;
-    const before = this.found.length;
-    while (!this.isDone && !signal.aborted) {
-      await Promise.all(this.#cursors.filter(({ isDone }) => !isDone).map((cursor) => this.#step(cursor)));
-      this.#sort();
-      onProgress();
-      if (this.found.length - before >= wanted || this.scanned - scanned >= MAX_SCANNED)
-        return;
-    }
-  }
-  get #isNewestFirst() {
-    return this.#options.from === "newest";
-  }
-  get #pageSize() {
-    const { key, value, wanted, partitions } = this.#options;
-    return key === "" && value === "" ? Math.max(1, Math.ceil(wanted / partitions.length)) : SEARCH_PAGE;
-  }
-  async#step(cursor) {
-    const size = this.#pageSize;
-    if (this.#isNewestFirst)
-      await this.#stepBack(cursor, size);
-    else
-      await this.#stepForward(cursor, size);
-  }
-  async#stepForward(cursor, size) {
-    const position = cursor.range === null ? this.#options.from : String(cursor.range.low);
-    const page = await this.#read(cursor.partition, position, size);
-    this.#take(page.records);
-    cursor.range = { low: page.nextOffset, high: page.endOffset };
-    cursor.isDone = page.nextOffset >= page.endOffset || page.records.length === 0;
-  }
-  async#stepBack(cursor, size) {
-    if (cursor.range === null) {
-      const page = await this.#read(cursor.partition, "latest", 1);
-      cursor.range = { low: page.startOffset, high: page.endOffset };
-    }
-    const { low, high } = cursor.range;
-    const begin = Math.max(low, high - size);
-    let next = begin;
-    while (next < high) {
-      const page = await this.#read(cursor.partition, String(next), high - next);
-      this.#take(page.records.filter(({ offset }) => offset < high));
-      if (page.nextOffset <= next)
-        break;
-      next = page.nextOffset;
-    }
-    cursor.range = { low, high: begin };
-    cursor.isDone = begin <= low;
-  }
-  #take(records) {
-    this.scanned += records.length;
-    this.found.push(...records.filter(matcher(this.#options)));
-  }
-  #sort() {
-    const sign = this.#isNewestFirst ? -1 : 1;
-    this.found.sort((a, b) => sign * (Number(a.timestamp > b.timestamp) - Number(a.timestamp < b.timestamp) || a.partition - b.partition || a.offset - b.offset));
-  }
-}
-function matcher({ key, value }) {
-  const [inKey, inValue] = [key.toLowerCase(), value.toLowerCase()];
-  return (record) => (contains(record.key, inKey) || contains(record.decodedKey, inKey)) && (contains(record.value, inValue) || contains(record.decodedValue, inValue));
-}
-function contains(text, part) {
-  return part === "" || typeof text === "string" && text.toLowerCase().includes(part);
-}
 
 var MAX_KEPT = 200;
 var UPDATE_INTERVAL_MS = 250;
-
-class RecordTail {
-  found = [];
-  scanned = 0;
-  #source;
-  #timer;
-  constructor({ topic, partitions, readAs, onRecords, onProblem, ...filter }) {
-    const isWanted = matcher(filter);
-    const query = new URLSearchParams({ from: "latest", partition: partitions.join(","), ...readAs });
-    const source = this.#source = new EventSource(here(\`\${path("topics", topic)}/stream?\${query}\`));
-    source.addEventListener("record", (event) => {
-      const record = storedRecord(parseExact(event.data));
-      this.scanned++;
-      if (isWanted(record))
-        this.found.unshift(record);
-      if (this.found.length > MAX_KEPT)
-        this.found.pop();
-      this.#timer ??= setTimeout(() => {
-        this.#timer = undefined;
-        onRecords();
-      }, UPDATE_INTERVAL_MS);
-    });
-    source.addEventListener("problem", (event) => {
-      const { detail } = JSON.parse(event.data);
-      this.close();
-      onProblem(detail ?? "The stream ended.");
-    });
-    source.onerror = () => {
-      if (source.readyState === EventSource.CLOSED) {
-        onProblem("The broker does not let this topic be followed now.");
-      }
-    };
-  }
-  close() {
-    clearTimeout(this.#timer);
-    this.#source.close();
-  }
+function followTopic({ topic, terms, onRecords, onProblem }, stop) {
+  const source = new EventSource(here(\`\${path("topics", topic)}/stream?\${new URLSearchParams(terms)}\`));
+  const newest = [];
+  let count = 0;
+  let timer;
+  stop.addEventListener("abort", () => {
+    clearTimeout(timer);
+    source.close();
+  });
+  source.addEventListener("record", (event) => {
+    count++;
+    newest.unshift(storedRecord(parseExact(event.data)));
+    if (newest.length > MAX_KEPT)
+      newest.pop();
+    timer ??= setTimeout(() => {
+      timer = undefined;
+      onRecords([...newest], count);
+    }, UPDATE_INTERVAL_MS);
+  });
+  source.addEventListener("problem", (event) => {
+    source.close();
+    onProblem(JSON.parse(event.data).detail);
+  });
+  source.onerror = () => {
+    if (source.readyState === EventSource.CLOSED)
+      onProblem("The server refused to follow this topic.");
+  };
 }
 
-var RECORDS_PER_SCAN = 50;
+var PAGE = 50;
+var BULK_PAGE = 2000;
 var ALL2 = "all";
 var FOLLOW = "follow";
 var NEWEST = "newest";
-var terms = ["partition", "from", "offset", "key", "value", "keyAs", "valueAs"];
+var TERMS = ["key", "value", "filter", "keyAs", "valueAs"];
+
+class SearchSteps {
+  progress = null;
+  #address;
+  #query;
+  constructor(topic, query) {
+    this.#address = path("topics", topic, "records");
+    this.#query = { ...query, scan: "1000000" };
+  }
+  async next(limit, stop) {
+    const address = \`\${this.#address}?\${new URLSearchParams({ ...this.#query, limit: String(limit) })}\`;
+    const { records, continuation, remaining, isDone, ...step } = await request("GET", address, undefined, stop);
+    const { total, scanned } = this.progress ?? { total: step.total, scanned: 0 };
+    this.progress = { scanned: scanned + step.scanned, covered: total - remaining, total, isDone };
+    if (continuation !== undefined)
+      this.#query = { ...this.#query, continuation };
+    return records;
+  }
+}
+var byTime = (a, b) => Number(a.timestamp > b.timestamp) - Number(a.timestamp < b.timestamp) || a.partition - b.partition || a.offset - b.offset;
+function msOf(local) {
+  const ms = new Date(local).getTime();
+  return Number.isNaN(ms) ? null : Math.max(0, ms);
+}
 function localTime(text) {
   const at = new Date(text ?? NaN);
   if (Number.isNaN(at.getTime()))
@@ -4098,69 +5884,90 @@ class RecordSearch {
   from = signal4(NEWEST);
   offset = signal4("0");
   time = signal4("");
+  until = signal4("");
   key = signal4("");
   value = signal4("");
+  filter = signal4("");
   keyAs = signal4("");
   valueAs = signal4("");
+  found = signal4([]);
+  progress = signal4(null);
+  arrived = signal4(null);
   isBusy = signal4(false);
   problem = signal4(null);
-  changes = signal4(0);
-  #topic;
-  #scan = null;
-  #tail = null;
+  topic;
+  #query = {};
+  #steps = null;
+  #page = PAGE;
   #stop = new AbortController;
   constructor(topic, query) {
-    this.#topic = topic;
-    for (const name of terms)
+    this.topic = topic;
+    for (const name of [...TERMS, "partition", "from", "offset"]) {
       this[name].value = query.get(name) ?? this[name].value;
-    this.time.value = localTime(query.get("time"));
+    }
+    for (const name of ["time", "until"])
+      this[name].value = localTime(query.get(name));
   }
   get inAddress() {
-    const { from: { value: from }, partition, key, value, offset } = this;
-    const atMs = new Date(this.time.value).getTime();
+    const { from: { value: from }, partition } = this;
+    const utc = (ms) => ms === null ? null : new Date(ms).toISOString();
     return {
       partition: partition.value === ALL2 ? null : partition.value,
       from: from === NEWEST ? null : from,
-      offset: from === "offset" ? offset.value : null,
-      time: from === "time" && !Number.isNaN(atMs) ? new Date(atMs).toISOString() : null,
-      key: key.value || null,
-      value: value.value || null,
-      keyAs: this.keyAs.value || null,
-      valueAs: this.valueAs.value || null
+      offset: from === "offset" ? this.offset.value : null,
+      time: from === "time" ? utc(msOf(this.time.value)) : null,
+      until: from === "time" ? utc(msOf(this.until.value)) : null,
+      ...Object.fromEntries(TERMS.map((name) => [name, this[name].value || null]))
     };
   }
-  get found() {
-    return (this.#tail ?? this.#scan)?.found ?? [];
-  }
-  get scanned() {
-    return (this.#tail ?? this.#scan)?.scanned ?? 0;
-  }
-  get isFollowing() {
-    return this.#tail !== null;
-  }
-  get isDone() {
-    return this.#tail === null && this.#scan?.isDone !== false;
-  }
-  async start(count) {
+  async start(partitions) {
     this.stop();
-    const { value: chosen } = this.partition;
-    const partitions = chosen === ALL2 ? Array.from({ length: count }, (_, index) => index) : [Number(chosen)];
-    const terms = { partitions, key: this.key.value, value: this.value.value };
-    this.problem.value = null;
-    this.#scan = null;
-    this.#tail = null;
-    if (this.from.value === FOLLOW)
-      return this.#follow(terms);
-    const readAs = this.#readAs;
-    this.#scan = new RecordScan({ ...terms, from: this.#position, wanted: RECORDS_PER_SCAN }, (partition, position, limit) => readPage(this.#topic, partition, position, { limit, readAs }));
-    await this.resume();
+    const terms = this.#terms;
+    const isFollowing = this.from.value === FOLLOW;
+    batch2(() => {
+      this.found.value = [];
+      this.progress.value = null;
+      this.arrived.value = isFollowing ? 0 : null;
+    });
+    this.#query = { ...terms, ...this.#range };
+    this.#page = Math.min(BULK_PAGE, Math.max(PAGE, this.partition.value === ALL2 ? partitions : 0));
+    this.#steps = isFollowing ? null : new SearchSteps(this.topic, this.#query);
+    await (isFollowing ? this.#run((stop) => this.#follow(terms, stop)) : this.resume());
   }
-  async resume() {
+  resume() {
+    const steps = this.#steps;
+    const sign = this.#query["order"] === NEWEST ? -1 : 1;
+    return this.#run(async (stop) => {
+      for (let missing = this.#page;missing > 0 && steps.progress?.isDone !== true; ) {
+        const records = await steps.next(missing, stop);
+        if (steps !== this.#steps)
+          return;
+        missing -= records.length;
+        batch2(() => {
+          this.progress.value = steps.progress;
+          if (records.length === 0)
+            return;
+          this.found.value = [...this.found.value, ...records.map(storedRecord)].sort((a, b) => sign * byTime(a, b));
+        });
+      }
+    });
+  }
+  stop() {
+    this.#stop.abort();
+    this.isBusy.value = false;
+  }
+  async* allMatches(stop) {
+    const steps = new SearchSteps(this.topic, { ...this.#query, order: "partition" });
+    while (steps.progress?.isDone !== true) {
+      yield { records: await steps.next(BULK_PAGE, stop), progress: steps.progress };
+    }
+  }
+  async#run(work) {
     const { signal } = this.#stop = new AbortController;
     this.isBusy.value = true;
     this.problem.value = null;
     try {
-      await this.#scan?.run(signal, () => !signal.aborted && this.changes.value++);
+      await work(signal);
     } catch (error) {
       if (!signal.aborted)
         this.problem.value = messageOf(error);
@@ -4169,218 +5976,38 @@ class RecordSearch {
         this.isBusy.value = false;
     }
   }
-  stop() {
-    this.#stop.abort();
-    this.#tail?.close();
-    this.isBusy.value = false;
-  }
-  #follow(terms) {
-    this.isBusy.value = true;
-    this.#tail = new RecordTail({
-      ...terms,
-      topic: this.#topic,
-      readAs: this.#readAs,
-      onRecords: () => this.changes.value++,
-      onProblem: (words) => {
-        this.problem.value = words;
-        this.isBusy.value = false;
-      }
-    });
-    this.changes.value++;
-  }
-  get #readAs() {
-    const chosen = Object.entries({ keyAs: this.keyAs.value, valueAs: this.valueAs.value });
-    return Object.fromEntries(chosen.filter(([, type]) => type !== ""));
-  }
-  get #position() {
-    if (this.from.value === "offset")
-      return this.offset.value === "" ? "0" : this.offset.value;
-    if (this.from.value !== "time")
-      return this.from.value;
-    const atMs = new Date(this.time.value).getTime();
-    return Number.isNaN(atMs) ? "earliest" : \`@\${atMs}\`;
-  }
-}
-
-
-var CONTROLS = /[\\p{Cc}\\p{Bidi_Control}\\p{Zl}\\p{Zp}]/gu;
-var ESCAPES = { "\\n": "\\\\n", "\\r": "\\\\r", "\\t": "\\\\t" };
-function escaped(character) {
-  return ESCAPES[character] ?? \`\\\\u\${character.charCodeAt(0).toString(16).padStart(4, "0")}\`;
-}
-function visible(text) {
-  return text.replace(CONTROLS, escaped);
-}
-function visibleLines(text) {
-  return text.replace(CONTROLS, (one) => one === \`
-\` || one === "\\t" ? one : escaped(one));
-}
-
-var MAX_CHARACTERS = 200000;
-var lexemes = /"(?:[^"\\\\]|\\\\.)*"|-?\\d[\\d.eE+-]*|true|false|null|[{}[\\],:]|\\s+/gy;
-function isJson(text) {
-  if (text.length > MAX_CHARACTERS || !/^\\s*[[{]/.test(text))
-    return false;
-  try {
-    JSON.parse(text);
-    return true;
-  } catch {
-    return false;
-  }
-}
-function prettyJson(text) {
-  const tokens = [];
-  const lex = text.match(lexemes)?.filter((one) => one.trim() !== "") ?? [];
-  let depth = 0;
-  const put = (kind, part) => tokens.push({ kind, text: part });
-  const newLine = () => put("mark", \`
-\${"  ".repeat(depth)}\`);
-  for (const [index, one] of lex.entries()) {
-    const next = lex[index + 1];
-    if (one === "{" || one === "[") {
-      const isEmpty = next === "}" || next === "]";
-      depth += isEmpty ? 0 : 1;
-      put("mark", one);
-      if (!isEmpty)
-        newLine();
-    } else if (one === "}" || one === "]") {
-      const before = lex[index - 1];
-      if (before !== "{" && before !== "[") {
-        depth--;
-        newLine();
-      }
-      put("mark", one);
-    } else if (one === ",") {
-      put("mark", one);
-      newLine();
-    } else if (one === ":")
-      put("mark", ": ");
-    else
-      put(kindOf(one, next), one);
-  }
-  return tokens;
-}
-function kindOf(lexeme, next) {
-  if (lexeme.startsWith('"'))
-    return next === ":" ? "name" : "text";
-  return /^[tfn]/.test(lexeme) ? "word" : "number";
-}
-
-function ValueView({ text, base64 }) {
-  if (base64 !== undefined) {
-    return /* @__PURE__ */ jsxs(Fragment, {
-      children: [
-        /* @__PURE__ */ jsx("p", {
-          class: "quiet small",
-          children: "Not text; shown as base64."
-        }),
-        /* @__PURE__ */ jsx("pre", {
-          children: base64
-        })
-      ]
+  async#follow(terms, stop) {
+    await new SearchSteps(this.topic, { ...terms, from: "latest" }).next(1, stop);
+    await new Promise((resolve, reject) => {
+      stop.addEventListener("abort", resolve);
+      const onRecords = (newest, count) => batch2(() => [this.found.value, this.arrived.value] = [newest, count]);
+      followTopic({ topic: this.topic, terms, onRecords, onProblem: (reason) => reject(new Error(reason)) }, stop);
     });
   }
-  if (text === null || text === undefined)
-    return /* @__PURE__ */ jsx("p", {
-      class: "quiet",
-      children: "null"
-    });
-  if (text === "")
-    return /* @__PURE__ */ jsx("p", {
-      class: "quiet",
-      children: "empty"
-    });
-  if (!isJson(text))
-    return /* @__PURE__ */ jsx("pre", {
-      children: visibleLines(text.replaceAll(\`\\r
-\`, \`
-\`))
-    });
-  return /* @__PURE__ */ jsx("pre", {
-    class: "json",
-    children: prettyJson(text).map(({ kind, text: part }, index) => kind === "mark" ? part : /* @__PURE__ */ jsx("span", {
-      class: kind,
-      children: visibleLines(part)
-    }, index))
-  });
-}
-
-var TYPES = { AVRO: "Avro", JSON: "JSON Schema", PROTOBUF: "Protobuf" };
-function RecordPart({ record, part }) {
-  const title = part === "key" ? "Key" : "Value";
-  const decoded = decodedOf(record, part);
-  const schema = record[\`\${part}Schema\`];
-  const problem = record[\`\${part}Problem\`];
-  const shown = /* @__PURE__ */ jsxs("div", {
-    children: [
-      /* @__PURE__ */ jsx("h3", {
-        children: title
-      }),
-      problem !== undefined && /* @__PURE__ */ jsx(Note, {
-        children: visible(problem)
-      }),
-      decoded === undefined ? /* @__PURE__ */ jsx(ValueView, {
-        text: record[part],
-        base64: record[\`\${part}Base64\`]
-      }) : /* @__PURE__ */ jsx(ValueView, {
-        text: decoded,
-        base64: undefined
-      })
-    ]
-  });
-  if (schema === undefined)
-    return shown;
-  return /* @__PURE__ */ jsxs("div", {
-    class: "grid",
-    children: [
-      shown,
-      /* @__PURE__ */ jsx(SchemaView, {
-        schema,
-        title: \`Schema of the \${part}\`
-      })
-    ]
-  });
-}
-function SchemaView({ schema: { type, id, subject, version }, title }) {
-  const address = \`\${path("subjects", subject, "versions", version)}?deleted=true\`;
-  const { answer, problem } = useAnswer(address);
-  return /* @__PURE__ */ jsxs("div", {
-    children: [
-      /* @__PURE__ */ jsx("h3", {
-        children: title
-      }),
-      /* @__PURE__ */ jsxs("p", {
-        class: "quiet small",
-        children: [
-          /* @__PURE__ */ jsx("span", {
-            class: "mono",
-            children: subject
-          }),
-          ", version ",
-          version,
-          " · ",
-          TYPES[type] ?? type,
-          " · id ",
-          id
-        ]
-      }),
-      problem && /* @__PURE__ */ jsx("p", {
-        class: "quiet",
-        children: problem
-      }),
-      answer && /* @__PURE__ */ jsx(ValueView, {
-        text: answer.schema,
-        base64: undefined
-      })
-    ]
-  });
+  get #terms() {
+    const { value: partition } = this.partition;
+    const terms = TERMS.filter((name) => this[name].value !== "").map((name) => [name, this[name].value]);
+    return { ...Object.fromEntries(terms), ignoreCase: "true", ...partition !== ALL2 && { partition } };
+  }
+  get #range() {
+    const { value: from } = this.from;
+    if (from === NEWEST)
+      return { order: NEWEST };
+    if (from !== "time") {
+      return { order: "oldest", from: from === "offset" ? this.offset.value || "0" : "earliest" };
+    }
+    const [since, until] = [msOf(this.time.value), msOf(this.until.value)];
+    return {
+      order: "oldest",
+      ...since !== null && { since: String(since) },
+      ...until !== null && { until: String(until) }
+    };
+  }
 }
 
 var PREVIEW = 160;
-function preview(record, part) {
-  const base64 = record[\`\${part}Base64\`];
-  const stored = base64 === undefined ? record[part] ?? "null" : \`base64 \${base64}\`;
-  return visibleLines((decodedOf(record, part) ?? stored).slice(0, PREVIEW).replaceAll(\`\\r
+function preview(text) {
+  return visibleLines((text ?? "null").slice(0, PREVIEW).replaceAll(\`\\r
 \`, \`
 \`));
 }
@@ -4388,11 +6015,12 @@ function isForRow(event) {
   const isMarking = getSelection()?.isCollapsed === false;
   return !isMarking && event.target.closest("button, a") === null;
 }
-function linkTo({ partition, offset }) {
+function linkTo2({ partition, offset }) {
   const query = { partition: String(partition), from: "offset", offset: String(offset) };
   return hrefOf(route.value.path, query);
 }
-function RecordRows({ record }) {
+function RecordRows({ record, paths }) {
+  const isSending = useSignal(false);
   const open = useSignal(false);
   const toggle = () => open.value = !open.value;
   const { partition, offset, headers } = record;
@@ -4426,18 +6054,23 @@ function RecordRows({ record }) {
           }),
           /* @__PURE__ */ jsx("td", {
             class: "mono clip key",
-            children: preview(record, "key")
+            children: preview(textOf(record, "key"))
           }),
+          paths.map((path) => /* @__PURE__ */ jsx("td", {
+            class: "mono clip",
+            "data-field": path,
+            children: preview(fieldOf(record, path))
+          }, path)),
           /* @__PURE__ */ jsx("td", {
             class: "mono clip value",
-            children: preview(record, "value")
+            children: preview(textOf(record, "value"))
           })
         ]
       }),
       open.value && /* @__PURE__ */ jsx("tr", {
         class: "detail",
         children: /* @__PURE__ */ jsx("td", {
-          colSpan: 6,
+          colSpan: 6 + paths.length,
           children: /* @__PURE__ */ jsxs("div", {
             class: "stack",
             children: [
@@ -4453,10 +6086,23 @@ function RecordRows({ record }) {
                   " ·",
                   " ",
                   /* @__PURE__ */ jsx("a", {
-                    href: linkTo(record),
+                    href: linkTo2(record),
                     children: "link to this record"
                   })
                 ]
+              }),
+              /* @__PURE__ */ jsx("div", {
+                class: "changes",
+                children: /* @__PURE__ */ jsx("button", {
+                  type: "button",
+                  class: "button compact",
+                  onClick: () => isSending.value = true,
+                  children: "Send again"
+                })
+              }),
+              isSending.value && /* @__PURE__ */ jsx(SendAgainDialog, {
+                record,
+                onClose: () => isSending.value = false
               }),
               /* @__PURE__ */ jsx(RecordPart, {
                 record,
@@ -4500,16 +6146,23 @@ var heads = [
   { head: "Partition", class: "number" },
   { head: "Offset", class: "number" },
   { head: "Time" },
-  { head: "Key" },
-  { head: "Value" }
+  { head: "Key" }
 ];
-function RecordTable({ records }) {
+function CachedRows({ record, columns }) {
+  return useMemo(() => /* @__PURE__ */ jsx(RecordRows, {
+    record,
+    paths: columnsIn(columns)
+  }), [record, columns]);
+}
+function RecordTable({ records, columns }) {
+  const fields = columnsIn(columns).map((head) => ({ head }));
   return /* @__PURE__ */ jsx(Table, {
     label: "Records",
     class: "records",
-    heads: headsOf(heads),
-    children: records.map((record) => /* @__PURE__ */ jsx(RecordRows, {
-      record
+    heads: headsOf([...heads, ...fields, { head: "Value" }]),
+    children: records.map((record) => /* @__PURE__ */ jsx(CachedRows, {
+      record,
+      columns
     }, \`\${record.partition}/\${record.offset}\`))
   });
 }
@@ -4519,13 +6172,13 @@ var beginnings2 = [
   ["earliest", "the oldest"],
   ["offset", "an offset"],
   ["time", "a time"],
-  [FOLLOW, "what comes now"]
+  [FOLLOW, "new records"]
 ];
 var types = [
   ["", "written"],
   ...["long", "int", "short", "double", "uuid", "hex", "string"].map((type) => [type, type])
 ];
-function SearchForm({ search, topic }) {
+function SearchForm({ search, topic, columns }) {
   const partitions = [
     [ALL2, "all"],
     ...topic.partitions.map(({ index }) => [String(index), String(index)])
@@ -4564,6 +6217,11 @@ function SearchForm({ search, topic }) {
         type: "datetime-local",
         value: search.time
       }),
+      from.value === "time" && /* @__PURE__ */ jsx(TextField, {
+        label: "Until",
+        type: "datetime-local",
+        value: search.until
+      }),
       /* @__PURE__ */ jsx(TextField, {
         label: "Key contains",
         type: "search",
@@ -4588,10 +6246,23 @@ function SearchForm({ search, topic }) {
         options: types,
         class: "narrow"
       }),
+      /* @__PURE__ */ jsx(TextField, {
+        label: "Filter",
+        type: "search",
+        value: search.filter,
+        class: "widest mono",
+        placeholder: 'value.total > 100 && key.startsWith("eu-")'
+      }),
+      /* @__PURE__ */ jsx(TextField, {
+        label: "Columns",
+        value: columns,
+        class: "grow mono",
+        placeholder: "value.total, headers.trace"
+      }),
       /* @__PURE__ */ jsx("button", {
         type: "submit",
         class: "button main-action",
-        children: from.value === FOLLOW ? "Follow" : "Look"
+        children: from.value === FOLLOW ? "Follow" : "Search"
       }),
       search.isBusy.value && /* @__PURE__ */ jsx("button", {
         type: "button",
@@ -4602,32 +6273,47 @@ function SearchForm({ search, topic }) {
     ]
   });
 }
-function wordsFor({ found, scanned, isDone, isFollowing, isBusy }) {
-  const shown = plural(found.length, "record");
-  if (isFollowing)
-    return \`\${shown} of \${count(scanned)} that came\${isBusy.value ? " so far" : ""}\`;
-  const words = \`\${shown} of \${count(scanned)} looked at\${isDone ? ", which is all" : ""}\`;
-  return isBusy.value ? \`Looking: \${words}\` : words;
+function statusOf({ found, progress: { value: progress }, arrived, isBusy }) {
+  if (arrived.value !== null) {
+    return \`\${plural(found.value.length, "record")} shown, \${count(arrived.value)} arrived\`;
+  }
+  if (progress === null)
+    return isBusy.value ? "Searching" : "";
+  const matches = plural(found.value.length, "match", "matches");
+  if (progress.isDone)
+    return \`\${matches}; read all \${plural(progress.scanned, "record")}\`;
+  return \`\${isBusy.value ? "Searching: " : ""}\${matches}; read \${count(progress.covered)} of \${count(progress.total)}\`;
 }
-function Nothing({ search, topic }) {
-  if (search.isBusy.value) {
+function Nothing({ search: { isBusy, arrived, progress, problem, topic } }) {
+  if (isBusy.value) {
     return /* @__PURE__ */ jsx(Empty, {
-      title: search.isFollowing ? "Waiting for the next record" : "Looking"
+      title: arrived.value === null ? "Searching" : "Waiting for the next record"
     });
   }
-  if (search.scanned > 0) {
+  if (problem.value !== null || progress.value?.isDone !== true)
+    return /* @__PURE__ */ jsx(Empty, {
+      title: "No match so far"
+    });
+  if (progress.value.scanned > 0) {
     return /* @__PURE__ */ jsx(Empty, {
       title: "Nothing matches",
-      children: /* @__PURE__ */ jsx("p", {
+      children: /* @__PURE__ */ jsxs("p", {
         class: "quiet",
-        children: search.isDone ? "No record here has this in its key or value; upper and lower case do not matter." : "Continue the search, or start elsewhere."
+        children: [
+          "See ",
+          /* @__PURE__ */ jsx("a", {
+            href: hrefOf(["manual", "searching"]),
+            children: "how to write filters"
+          }),
+          "."
+        ]
       })
     });
   }
   return /* @__PURE__ */ jsx(Empty, {
     title: "No records here",
     children: /* @__PURE__ */ jsx("pre", {
-      children: \`echo '{"hello":"world"}' | sluice produce \${topic.name}\`
+      children: \`echo '{"hello":"world"}' | sluice produce \${topic}\`
     })
   });
 }
@@ -4637,203 +6323,73 @@ function Records({ topic }) {
     search.start(topic.partitions.length);
     return () => search.stop();
   }, []);
-  search.changes.value;
+  const columns = useAddress("columns");
+  const dialog = useSignal(null);
+  const close = () => dialog.value = null;
+  const { found: { value: found }, progress: { value: progress } } = search;
   return /* @__PURE__ */ jsxs("div", {
     class: "stack",
     children: [
       /* @__PURE__ */ jsx(SearchForm, {
         search,
-        topic
+        topic,
+        columns
       }),
       search.problem.value !== null && /* @__PURE__ */ jsx(Note, {
         tone: "bad",
         children: search.problem.value
       }),
+      dialog.value === "export" && /* @__PURE__ */ jsx(ExportDialog, {
+        search,
+        columns: columnsIn(columns.value),
+        onClose: close
+      }),
+      dialog.value === "send" && /* @__PURE__ */ jsx(SendAllDialog, {
+        search,
+        onClose: close
+      }),
       /* @__PURE__ */ jsxs(Panel, {
         title: "Records",
         flush: true,
         aside: /* @__PURE__ */ jsx("span", {
-          role: search.isFollowing ? undefined : "status",
-          children: wordsFor(search)
+          role: search.arrived.value === null ? "status" : undefined,
+          children: statusOf(search)
         }),
         children: [
-          search.found.length > 0 ? /* @__PURE__ */ jsx(RecordTable, {
-            records: search.found
+          found.length > 0 ? /* @__PURE__ */ jsx(RecordTable, {
+            records: found,
+            columns: columns.value
           }) : /* @__PURE__ */ jsx(Nothing, {
-            search,
-            topic
+            search
           }),
-          !search.isBusy.value && !search.isDone && !search.isFollowing && /* @__PURE__ */ jsx("div", {
-            class: "more",
-            children: /* @__PURE__ */ jsx("button", {
-              type: "button",
-              class: "button",
-              onClick: () => void search.resume(),
-              children: "Continue the search"
-            })
+          progress !== null && /* @__PURE__ */ jsxs("div", {
+            class: "more actions",
+            children: [
+              !search.isBusy.value && !progress.isDone && /* @__PURE__ */ jsx("button", {
+                type: "button",
+                class: "button",
+                onClick: () => void search.resume(),
+                children: "Continue the search"
+              }),
+              found.length > 0 && /* @__PURE__ */ jsxs(Fragment, {
+                children: [
+                  /* @__PURE__ */ jsx("button", {
+                    type: "button",
+                    class: "button",
+                    onClick: () => dialog.value = "export",
+                    children: "Export all matches"
+                  }),
+                  /* @__PURE__ */ jsx("button", {
+                    type: "button",
+                    class: "button changes",
+                    onClick: () => dialog.value = "send",
+                    children: "Send all matches again"
+                  })
+                ]
+              })
+            ]
           })
         ]
-      })
-    ]
-  });
-}
-
-var FOR_EVER_MS = 32000000000000;
-function inWords({ name, value }) {
-  const amount = Number(value ?? NaN);
-  if (!Number.isInteger(amount) || amount < 1000)
-    return null;
-  if (name.endsWith(".ms"))
-    return amount > FOR_EVER_MS ? "for ever" : duration(amount);
-  return name.endsWith("bytes") ? bytes(amount) : null;
-}
-function EditConfig({ topic, config, onDone, onClose }) {
-  const value = useSignal(config.value ?? "");
-  const unset = useSignal(false);
-  const change = async () => {
-    const configs = { [config.name]: unset.value ? null : value.value };
-    await request("PATCH", path("topics", topic), { configs });
-    onDone();
-  };
-  return /* @__PURE__ */ jsxs(FormDialog, {
-    title: config.name,
-    action: "Set",
-    onSubmit: change,
-    onClose,
-    children: [
-      /* @__PURE__ */ jsx(TextField, {
-        label: "Value",
-        value,
-        disabled: unset.value
-      }),
-      config.source === "topic" && /* @__PURE__ */ jsx(Check, {
-        label: "Reset to default",
-        value: unset
-      })
-    ]
-  });
-}
-function MorePartitions({ topic, onClose }) {
-  const wanted = useSignal(String(topic.partitions.length + 1));
-  const grow = async () => {
-    await request("PATCH", path("topics", topic.name), { partitions: Number(wanted.value) });
-  };
-  return /* @__PURE__ */ jsxs(FormDialog, {
-    title: "More partitions",
-    action: "Add partitions",
-    ready: Number(wanted.value) > topic.partitions.length,
-    onSubmit: grow,
-    onClose,
-    children: [
-      /* @__PURE__ */ jsx("p", {
-        children: "Records that have the same key go to another partition from then on, so their order across the change is not kept. Partitions cannot be taken away again."
-      }),
-      /* @__PURE__ */ jsx(TextField, {
-        label: "New number of partitions",
-        type: "number",
-        min: topic.partitions.length + 1,
-        value: wanted
-      })
-    ]
-  });
-}
-var isOwn = ({ source }) => source === "topic";
-function ConfigTable({ topic, configs, edit }) {
-  return /* @__PURE__ */ jsx(ColumnTable, {
-    label: \`Configs of \${topic}\`,
-    rows: configs,
-    keyOf: ({ name }) => name,
-    columns: [
-      { head: "Config", class: "wrap", cell: ({ name }) => /* @__PURE__ */ jsx("code", {
-        children: name
-      }) },
-      {
-        head: "Value",
-        class: "wrap",
-        cell: (config) => /* @__PURE__ */ jsxs(Fragment, {
-          children: [
-            /* @__PURE__ */ jsx("code", {
-              children: config.value ?? UNKNOWN
-            }),
-            /* @__PURE__ */ jsx("span", {
-              class: "quiet words",
-              children: inWords(config)
-            })
-          ]
-        })
-      },
-      {
-        head: "From",
-        cell: (config) => isOwn(config) ? /* @__PURE__ */ jsx(Chip, {
-          tone: "accent",
-          children: "this topic"
-        }) : config.source
-      },
-      {
-        head: "Change",
-        class: "number",
-        isHeadHidden: true,
-        cell: (config) => !config.isReadOnly && /* @__PURE__ */ jsx("button", {
-          type: "button",
-          class: "button compact",
-          "aria-label": \`Change \${config.name}\`,
-          onClick: () => edit(config),
-          children: "Change"
-        })
-      }
-    ]
-  });
-}
-function TopicConfigs({ topic }) {
-  const { answer, problem, askAgain } = useAnswer(path("topics", topic.name), { after: layout.value });
-  const editing = useSignal(null);
-  const growing = useSignal(false);
-  const filter = useAddress("find");
-  const shown = (answer?.configs ?? []).filter(({ name }) => name.includes(filter.value.toLowerCase())).sort((a, b) => Number(isOwn(b)) - Number(isOwn(a)) || (a.name < b.name ? -1 : 1));
-  return /* @__PURE__ */ jsxs("div", {
-    class: "stack",
-    children: [
-      problem && /* @__PURE__ */ jsx(Note, {
-        tone: "bad",
-        children: problem
-      }),
-      editing.value !== null && /* @__PURE__ */ jsx(EditConfig, {
-        topic: topic.name,
-        config: editing.value,
-        onDone: askAgain,
-        onClose: () => editing.value = null
-      }),
-      growing.value && /* @__PURE__ */ jsx(MorePartitions, {
-        topic,
-        onClose: () => growing.value = false
-      }),
-      /* @__PURE__ */ jsxs("div", {
-        class: "row end",
-        children: [
-          /* @__PURE__ */ jsx(TextField, {
-            label: "Find",
-            type: "search",
-            value: filter,
-            placeholder: "part of a name",
-            class: "grow"
-          }),
-          /* @__PURE__ */ jsx("button", {
-            type: "button",
-            class: "button",
-            onClick: () => growing.value = true,
-            children: "More partitions"
-          })
-        ]
-      }),
-      /* @__PURE__ */ jsx(Panel, {
-        flush: true,
-        children: shown.length === 0 ? /* @__PURE__ */ jsx(Empty, {
-          title: answer === null ? "Asking the broker" : "No config has this in its name"
-        }) : /* @__PURE__ */ jsx(ConfigTable, {
-          topic: topic.name,
-          configs: shown,
-          edit: (config) => editing.value = config
-        })
       })
     ]
   });
@@ -4911,7 +6467,7 @@ function CreateTopic({ onClose }) {
   });
 }
 
-var MAX_ROWS = 300;
+var MAX_ROWS4 = 300;
 var columns3 = [
   {
     id: "name",
@@ -5003,7 +6559,7 @@ function Topics() {
         lead: \`\${withInternal("topic", all)}.\`,
         children: /* @__PURE__ */ jsx("button", {
           type: "button",
-          class: "button main-action",
+          class: "button changes main-action",
           onClick: () => creating.value = true,
           children: "Create a topic"
         })
@@ -5044,14 +6600,27 @@ function Topics() {
               keyOf: ({ name }) => name,
               columns: columns3,
               order: "name",
-              most: MAX_ROWS
+              most: MAX_ROWS4
             })
           }),
-          shown.length > MAX_ROWS && /* @__PURE__ */ jsxs("p", {
+          layout.value?.omittedTopics !== undefined && /* @__PURE__ */ jsxs("p", {
+            class: "quiet",
+            children: [
+              "The cluster has too many partitions for this page: ",
+              plural(layout.value.omittedTopics, "topic"),
+              " ",
+              "left out. ",
+              /* @__PURE__ */ jsx("code", {
+                children: "sluice topic list"
+              }),
+              " shows all."
+            ]
+          }),
+          shown.length > MAX_ROWS4 && /* @__PURE__ */ jsxs("p", {
             class: "quiet",
             children: [
               "The first ",
-              MAX_ROWS,
+              MAX_ROWS4,
               " of ",
               count(shown.length),
               " are shown; find the others by name."
@@ -5063,7 +6632,10 @@ function Topics() {
   });
 }
 
-var tabs = [["", "Partitions"], ["records", "Records"], ["configs", "Configs"]];
+var tabs2 = [["", "Partitions"], ["records", "Records"], ["clients", "Clients"], [
+  "configs",
+  "Configs"
+]];
 function Partitions2({ topic }) {
   const readers = groupViews.value.filter(({ topics }) => topics.includes(topic.name));
   return /* @__PURE__ */ jsxs("div", {
@@ -5153,13 +6725,32 @@ function Topic() {
         children: [
           /* @__PURE__ */ jsx("button", {
             type: "button",
-            class: "button",
+            class: "button changes",
             onClick: () => dialog.value = "produce",
             children: "Send a record"
           }),
+          !topic.isInternal && /* @__PURE__ */ jsxs(Fragment, {
+            children: [
+              /* @__PURE__ */ jsx(DialogButton, {
+                label: "Clone",
+                children: (close) => /* @__PURE__ */ jsx(CloneDialog, {
+                  topic: name,
+                  onClose: close
+                })
+              }),
+              /* @__PURE__ */ jsx(DialogButton, {
+                label: "Trim",
+                children: (close) => /* @__PURE__ */ jsx(TrimDialog, {
+                  topic: name,
+                  partitions: topic.partitions.length,
+                  onClose: close
+                })
+              })
+            ]
+          }),
           !topic.isInternal && /* @__PURE__ */ jsx("button", {
             type: "button",
-            class: "button danger",
+            class: "button changes danger",
             onClick: () => dialog.value = "delete",
             children: "Delete"
           })
@@ -5175,7 +6766,7 @@ function Topic() {
       }),
       /* @__PURE__ */ jsx(Tabs, {
         label: "Views of the topic",
-        items: tabs.map(([id, label]) => ({
+        items: tabs2.map(([id, label]) => ({
           label,
           href: hrefOf(["topics", name, ...id === "" ? [] : [id]]),
           on: tab === id
@@ -5204,6 +6795,9 @@ function Topic() {
       tab === "records" && /* @__PURE__ */ jsx(Records, {
         topic
       }, \`\${name}/\${visits.value}\`),
+      tab === "clients" && /* @__PURE__ */ jsx(TopicClients, {
+        topic: name
+      }),
       tab === "configs" && /* @__PURE__ */ jsx(TopicConfigs, {
         topic
       }, name)
@@ -5237,7 +6831,21 @@ function Screen() {
     case "":
       return /* @__PURE__ */ jsx(Overview, {});
     case "brokers":
-      return /* @__PURE__ */ jsx(Brokers, {});
+      return name === undefined ? /* @__PURE__ */ jsx(Brokers, {}) : /* @__PURE__ */ jsx(Broker, {
+        id: name
+      });
+    case "schemas":
+      return name === undefined ? /* @__PURE__ */ jsx(Schemas, {}) : /* @__PURE__ */ jsx(Subject, {
+        subject: name
+      });
+    case "access":
+      return /* @__PURE__ */ jsx(Access, {
+        tab: name
+      });
+    case "programs":
+      return name === undefined ? /* @__PURE__ */ jsx(ProgramList, {}) : /* @__PURE__ */ jsx(ProgramPage, {
+        name
+      });
     case "topics":
       return name === undefined ? /* @__PURE__ */ jsx(Topics, {}) : /* @__PURE__ */ jsx(Topic, {});
     case "groups":
@@ -5256,7 +6864,7 @@ function Screen() {
 }
 function App() {
   return /* @__PURE__ */ jsx(Frame, {
-    children: /* @__PURE__ */ jsx(Screen, {})
+    children: /* @__PURE__ */ jsx(Screen, {}, route.value.path.slice(0, 2).join("/"))
   });
 }
 startTheme();
@@ -5654,6 +7262,17 @@ button, input, select, textarea {
   padding: 24px clamp(16px, 2.4vw, 40px) 64px;
 }
 
+.remote {
+  overflow-wrap: anywhere;
+  margin-bottom: 16px;
+}
+
+.remote a[aria-current] {
+  background: var(--accent-soft);
+  border-color: var(--accent);
+  color: var(--accent);
+}
+
 .lost {
   display: flex;
   background: var(--warn-soft);
@@ -5734,12 +7353,12 @@ button, input, select, textarea {
 
   .nav ul {
     display: flex;
+    overflow-x: auto;
     gap: 0;
   }
 
   .nav li {
-    flex: 1 1 0;
-    min-width: 0;
+    flex: 1 0 54px;
   }
 
   .nav a {
@@ -6303,6 +7922,33 @@ dialog .actions {
   outline-offset: -2px;
 }
 
+.field.widest {
+  flex: 3 320px;
+}
+
+.field.short textarea {
+  height: 36px;
+  min-height: 36px;
+}
+
+.field.mono > label {
+  font-family: var(--sans);
+}
+
+dialog {
+  text-align: left;
+  white-space: normal;
+  overflow-wrap: anywhere;
+}
+
+.note, .page-head h1 {
+  overflow-wrap: anywhere;
+}
+
+.read-only .changes {
+  display: none;
+}
+
 .bar-cell {
   width: 30%;
 }
@@ -6659,6 +8305,63 @@ tr.detail pre {
 .prose td {
   vertical-align: top;
   white-space: normal;
+}
+
+.records tr.record > .clip[data-field]:before {
+  content: none;
+}
+
+@media (max-width: 799px) {
+  .records tr.record > .clip[data-field]:before {
+    content: attr(data-field);
+  }
+}
+
+.fold {
+  color: var(--ink-2);
+  cursor: pointer;
+  background: none;
+  border: 0;
+  min-width: 24px;
+  min-height: 24px;
+  padding: 0;
+}
+
+.fold:before {
+  content: "▸";
+}
+
+.fold[aria-expanded="true"]:before {
+  content: "▾";
+}
+
+.prose td {
+  white-space: normal;
+  overflow-wrap: anywhere;
+}
+
+td.documentation {
+  width: 40%;
+  min-width: 280px;
+}
+
+.field.tall textarea {
+  min-height: 300px;
+}
+
+.difference ins, .difference del {
+  display: block;
+  text-decoration: none;
+}
+
+.difference ins {
+  background: var(--good-soft);
+  color: var(--good);
+}
+
+.difference del {
+  background: var(--bad-soft);
+  color: var(--bad);
 }
 
 

@@ -134,7 +134,7 @@ export function Frame({ children }: { children: ComponentChildren }) {
       >
         Skip to the content
       </a>
-      <header class="side">
+      <aside class="side">
         <a class="brand" href="#/">
           <img src={document.querySelector<HTMLLinkElement>('link[rel="icon"]')?.href ?? ""} alt="" />
           Sluice
@@ -154,7 +154,7 @@ export function Frame({ children }: { children: ComponentChildren }) {
             <ThemeButton />
           </span>
         </footer>
-      </header>
+      </aside>
       <main class="main" id="content">
         <RemoteBar />
         <StaleNote />

@@ -35,7 +35,7 @@ function Instances({ programs }: { programs: readonly Program[] }) {
         rows={rows}
         keyOf={({ name, id }) => `${name}/${id}`}
         columns={[
-          { head: "Program", cell: linkTo },
+          { head: "Program", cell: ({ name }) => <a href={hrefOf(["groups", name])}>{name}</a> },
           { head: "Broker", class: "number", cell: ({ id }) => id },
           { head: "State", cell: stateOf },
           { head: "Tasks", cell: ({ tasks }) => tasks.join(", ") },

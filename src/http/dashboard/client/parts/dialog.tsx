@@ -5,6 +5,7 @@ import { useSignal } from "@preact/signals";
 import type { ComponentChildren } from "preact";
 import { useEffect, useRef } from "preact/hooks";
 import { messageOf } from "../../../../core/errors.ts";
+import { visible } from "../../../../core/visible.ts";
 import { request } from "../api.ts";
 import { goTo } from "../state/route.ts";
 import { Note } from "./basics.tsx";
@@ -51,7 +52,7 @@ export function FormDialog(
   return (
     <dialog ref={element} class={wide ? "wide" : ""} aria-label={title} onClose={onClose}>
       <form onSubmit={(event) => void submit(event)}>
-        <h2>{title}</h2>
+        <h2>{visible(title)}</h2>
         {children}
         {problem.value !== null && <Note tone="bad">{problem.value}</Note>}
         <div class="actions">

@@ -1,0 +1,53 @@
+/** All operations and the pages of `sluice dashboard` against a real Apache Kafka with SASL_SSL. */
+
+import assert from "node:assert/strict";
+import { freePort } from "../../../scripts/free_ports.ts";
+import { smallBroker, startRealKafka } from "../../../scripts/golden/real_kafka.ts";
+import { temporaryDirectory } from "../../harness/broker.ts";
+import { findBrowser, TestBrowser } from "../../harness/browser.ts";
+import { TestAuthority } from "../../harness/certificates.ts";
+import { runCommand } from "../../harness/command.ts";
+import { startDashboard } from "../../harness/dashboard_process.ts";
+import { eventually } from "../../harness/eventually.ts";
+import { kafkaTools } from "../../harness/kafka_tools.ts";
+import { checkOperations } from "../../harness/operations.ts";
+import { Rest } from "../../harness/rest.ts";
+import { checkPages } from "./pages.ts";
+
+const tools = await kafkaTools();
+const browserPath = findBrowser();
+
+Deno.test("sluice dashboard works with Apache Kafka", { ignore: tools === null }, async (t) => {
+  const directory = temporaryDirectory();
+  const authority = await TestAuthority.make();
+  const { key, certificate } = await authority.issue("kafka", { hosts: ["127.0.0.1"] });
+  Deno.writeTextFileSync(`${directory}/node.pem`, key + certificate);
+  Deno.writeTextFileSync(`${directory}/ca.pem`, authority.identity.certificate);
+  const secure = `127.0.0.1:${freePort()}`;
+  const kafka = await startRealKafka(tools!, {
+    name: "console",
+    listener: `SASL_SSL://${secure}`,
+    properties: {
+      ...smallBroker,
+      "super.users": "User:ANONYMOUS;User:admin",
+      "listener.security.protocol.map": "PLAINTEXT:PLAINTEXT,CONTROLLER:PLAINTEXT,SASL_SSL:SASL_SSL",
+      "ssl.keystore.type": "PEM",
+      "ssl.keystore.location": `${directory}/node.pem`,
+      "sasl.enabled.mechanisms": "SCRAM-SHA-512",
+      "listener.name.sasl_ssl.scram-sha-512.sasl.jaas.config":
+        "org.apache.kafka.common.security.scram.ScramLoginModule required;",
+    },
+  });
+  await using _ = { [Symbol.asyncDispose]: kafka.kill };
+  const created = await runCommand(["user", "create", "admin", "-b", `127.0.0.1:${kafka.port}`], {
+    env: { SLUICE_NEW_PASSWORD: "a" },
+  });
+  assert.equal(created.code, 0, created.stderr);
+  await using dashboard = await startDashboard(["-b", secure, "--ca", `${directory}/ca.pem`, "--login"]);
+  const rest = new Rest(dashboard.url, "admin:a");
+  await eventually(async () => assert.equal((await rest.done("GET", "/cluster/status")).quorum.leaderId, 1));
+  await checkOperations(t, rest);
+  if (browserPath === null) return;
+  await using browser = await TestBrowser.open(browserPath);
+  await checkPages(t, browser, dashboard.url);
+});

@@ -1,0 +1,113 @@
+/** The pages of the dashboard on a node, a search through a million records, and the moves of a cluster. */
+
+import assert from "node:assert/strict";
+import { bootstrapOf, startBroker, temporaryDirectory } from "../../harness/broker.ts";
+import { findBrowser, TestBrowser } from "../../harness/browser.ts";
+import { startCluster } from "../../harness/cluster.ts";
+import { startDashboard } from "../../harness/dashboard_process.ts";
+import { becomes } from "../../harness/eventually.ts";
+import { Rest } from "../../harness/rest.ts";
+import { runSluice } from "../../harness/sluice_command.ts";
+import { checkPages, schemas } from "./pages.ts";
+
+const browserPath = findBrowser();
+const ignore = browserPath === null;
+
+Deno.test("the pages work on a node", { ignore }, async (t) => {
+  await using broker = await startBroker({
+    http: "127.0.0.1:0",
+    configs: {
+      "authorizer.class.name": "org.apache.kafka.metadata.authorizer.StandardAuthorizer",
+      "super.users": "User:admin;User:ANONYMOUS",
+      "cluster.first.users": "admin:a",
+      "http.login": true,
+      "offsets.topic.num.partitions": 1,
+    },
+  });
+  await using browser = await TestBrowser.open(browserPath!);
+  await checkPages(t, browser, broker.httpUrl, [schemas]);
+});
+
+Deno.test("one click finds one record in a million", { ignore }, async () => {
+  await using broker = await startBroker({ http: "127.0.0.1:0", configs: { "num.partitions": 3 } });
+  const input = Array.from(
+    { length: 1_000_000 },
+    (_, n) => `{"n":${n},"state":"${n === 7 ? "needle" : "paid"}"}\n`,
+  ).join("");
+  assert.equal(
+    (await runSluice(["produce", "million", "-b", bootstrapOf(broker.address)], { input })).code,
+    0,
+  );
+  await using browser = await TestBrowser.open(browserPath!);
+  const { page, complaints } = await browser.show();
+  await page.goto(`${broker.httpUrl}/#/topics/million/records`);
+  await page.getByLabel("Value contains").fill("Needle");
+  await page.getByRole("button", { name: "Search", exact: true }).click();
+  await page.getByText("1 match; read all 1,000,000 records").waitFor();
+  assert.deepEqual([await page.locator("td.value").allInnerTexts(), complaints], [[
+    '{"n":7,"state":"needle"}',
+  ], []]);
+});
+
+Deno.test(
+  "drain and balance show their moves first, and records go to another cluster",
+  { ignore },
+  async () => {
+    await using cluster = await startCluster({
+      nodes: 2,
+      configs: { "auto.leader.rebalance.enable": false },
+    });
+    await using other = await startBroker();
+    const env = { XDG_CONFIG_HOME: temporaryDirectory() };
+    await runSluice(["context", "set", "other", "-b", bootstrapOf(other.address)], { env });
+    await runSluice(["context", "set", "main", "-b", cluster.bootstrap], { env });
+    await using dashboard = await startDashboard([], env);
+    const rest = new Rest(dashboard.url);
+    for (const path of ["/topics/moved", "/clusters/other/topics/copy"]) {
+      await rest.done("POST", path, {
+        partitions: 4,
+        replicationFactor: 1,
+      });
+    }
+    await rest.done("POST", "/topics/moved/produce", { value: "travels" });
+    const replicasOn2 = async () =>
+      (await rest.done("GET", "/topics/moved")).partitions.filter((one: { replicas: number[] }) =>
+        one.replicas.includes(2)
+      ).length;
+    await using browser = await TestBrowser.open(browserPath!);
+    const { page, complaints } = await browser.show();
+    const click = (name: string) => page.getByRole("button", { name, exact: true }).click();
+    for (
+      const [hash, action, before, after] of [["#/brokers/2", "Drain", 2, 0], [
+        "#/brokers",
+        "Balance",
+        0,
+        2,
+      ]] as const
+    ) {
+      await page.goto(`${dashboard.url}/${hash}`);
+      await click(action);
+      await click("Preview");
+      await page.getByText("2 partitions to change").waitFor();
+      assert.equal(await replicasOn2(), before);
+      await click("Start");
+      await becomes(replicasOn2, after);
+      await becomes(async () => (await rest.done("GET", "/cluster/status")).totals.reassigning, 0);
+      await click("Close");
+      await rest.done("PATCH", "/brokers/2/configs", { configs: { "cordoned.log.dirs": null } });
+      await becomes(async () => (await rest.done("GET", "/cluster/status")).brokers[1].state, "alive");
+    }
+    await page.goto(`${dashboard.url}/#/topics/moved/records`);
+    await click("Send all matches again");
+    await page.getByLabel("To cluster").selectOption({ label: "other" });
+    await page.getByLabel("To topic").selectOption("copy");
+    await click("Send");
+    await page.getByText("Sent 1 record.").waitFor();
+    await click("Close");
+    await page.getByRole("link", { name: "other", exact: true }).click();
+    await page.getByRole("link", { name: "copy", exact: true }).click();
+    await page.getByRole("link", { name: "Records", exact: true }).click();
+    await page.getByText("travels").waitFor();
+    assert.deepEqual(complaints, []);
+  },
+);
