@@ -77,7 +77,7 @@ _sluice() {
     option=$prev=
   fi
   case $last:${typed[1]} in
-    1:*) words="broker controller topic produce consume group schema config user transaction acl quota cluster certificate log stream dashboard bench doctor context demo help completions --help --version" ;;
+    1:*) words="broker controller topic produce consume group schema config apply export user transaction acl quota cluster certificate log stream dashboard bench doctor context demo help completions --help --version" ;;
     2:topic) words="create list describe producers clone alter delete trim accept-loss --help" ;;
     2:group) words="list describe reset delete export import --help" ;;
     2:schema) words="list show register check compatibility mode delete export import --help" ;;
@@ -118,10 +118,11 @@ __sluice_words() {
         --log-level) words="trace debug info warning error" ;;
         --log-format) words="text json" ;;
         --cores) : ;;
+        --apply) : ;;
         --read-only-from) : ;;
         --roles) : ;;
         *) case $cur in
-          -*) words="--config --set --node-id --listen --advertise --tls --users --controller-listen --join --controllers --data-dir --ephemeral --http --add-scram --rack --log-level --log-format --cores --read-only-from --roles -h --help" ;;
+          -*) words="--config --set --node-id --listen --advertise --tls --users --controller-listen --join --controllers --data-dir --ephemeral --http --add-scram --rack --log-level --log-format --cores --apply --read-only-from --roles -h --help" ;;
         esac ;;
       esac ;;
     "controller "*)
@@ -151,6 +152,7 @@ __sluice_words() {
         -p | --partitions) : ;;
         -r | --replication-factor) : ;;
         -c | --config) : ;;
+        --context) names=$(__sluice_names context) ;;
         -b | --bootstrap) : ;;
         --timeout) : ;;
         --command-config) : ;;
@@ -161,12 +163,13 @@ __sluice_words() {
         --cert) : ;;
         -o | --output) words="table json" ;;
         *) case $cur in
-          -*) words="-p --partitions -r --replication-factor -c --config --if-not-exists --validate-only -b --bootstrap --timeout --command-config --set --ca --user --password-file --cert -o --output --heads -h --help" ;;
+          -*) words="-p --partitions -r --replication-factor -c --config --if-not-exists --validate-only --context -b --bootstrap --timeout --command-config --set --ca --user --password-file --cert -o --output --heads -h --help" ;;
           *) : ;;
         esac ;;
       esac ;;
     "topic list")
       case $prev in
+        --context) names=$(__sluice_names context) ;;
         -b | --bootstrap) : ;;
         --timeout) : ;;
         --config | --command-config) : ;;
@@ -177,11 +180,12 @@ __sluice_words() {
         --cert) : ;;
         -o | --output) words="table json" ;;
         *) case $cur in
-          -*) words="--internal -b --bootstrap --timeout --config --command-config --set --ca --user --password-file --cert -o --output --heads -h --help" ;;
+          -*) words="--internal --context -b --bootstrap --timeout --config --command-config --set --ca --user --password-file --cert -o --output --heads -h --help" ;;
         esac ;;
       esac ;;
     "topic describe")
       case $prev in
+        --context) names=$(__sluice_names context) ;;
         -b | --bootstrap) : ;;
         --timeout) : ;;
         --config | --command-config) : ;;
@@ -192,12 +196,13 @@ __sluice_words() {
         --cert) : ;;
         -o | --output) words="table json" ;;
         *) case $cur in
-          -*) words="--all-configs --storage -b --bootstrap --timeout --config --command-config --set --ca --user --password-file --cert -o --output --heads -h --help" ;;
+          -*) words="--all-configs --storage --context -b --bootstrap --timeout --config --command-config --set --ca --user --password-file --cert -o --output --heads -h --help" ;;
           *) names=$(__sluice_names topic) ;;
         esac ;;
       esac ;;
     "topic producers")
       case $prev in
+        --context) names=$(__sluice_names context) ;;
         -b | --bootstrap) : ;;
         --timeout) : ;;
         --config | --command-config) : ;;
@@ -208,13 +213,14 @@ __sluice_words() {
         --cert) : ;;
         -o | --output) words="table json" ;;
         *) case $cur in
-          -*) words="-b --bootstrap --timeout --config --command-config --set --ca --user --password-file --cert -o --output --heads -h --help" ;;
+          -*) words="--context -b --bootstrap --timeout --config --command-config --set --ca --user --password-file --cert -o --output --heads -h --help" ;;
           *) names=$(__sluice_names topic) ;;
         esac ;;
       esac ;;
     "topic clone")
       case $prev in
         --to) : ;;
+        --context) names=$(__sluice_names context) ;;
         -b | --bootstrap) : ;;
         --timeout) : ;;
         --config | --command-config) : ;;
@@ -225,7 +231,7 @@ __sluice_words() {
         --cert) : ;;
         -o | --output) words="table json" ;;
         *) case $cur in
-          -*) words="--to -b --bootstrap --timeout --config --command-config --set --ca --user --password-file --cert -o --output --heads -h --help" ;;
+          -*) words="--to --context -b --bootstrap --timeout --config --command-config --set --ca --user --password-file --cert -o --output --heads -h --help" ;;
           *) names=$(__sluice_names topic) ;;
         esac ;;
       esac ;;
@@ -234,6 +240,7 @@ __sluice_words() {
         -p | --partitions) : ;;
         -c | --config) : ;;
         -d | --delete-config) : ;;
+        --context) names=$(__sluice_names context) ;;
         -b | --bootstrap) : ;;
         --timeout) : ;;
         --command-config) : ;;
@@ -243,12 +250,13 @@ __sluice_words() {
         --password-file) : ;;
         --cert) : ;;
         *) case $cur in
-          -*) words="-p --partitions -c --config -d --delete-config -b --bootstrap --timeout --command-config --set --ca --user --password-file --cert -h --help" ;;
+          -*) words="-p --partitions -c --config -d --delete-config --context -b --bootstrap --timeout --command-config --set --ca --user --password-file --cert -h --help" ;;
           *) names=$(__sluice_names topic) ;;
         esac ;;
       esac ;;
     "topic delete")
       case $prev in
+        --context) names=$(__sluice_names context) ;;
         -b | --bootstrap) : ;;
         --timeout) : ;;
         --config | --command-config) : ;;
@@ -258,7 +266,7 @@ __sluice_words() {
         --password-file) : ;;
         --cert) : ;;
         *) case $cur in
-          -*) words="--if-exists -b --bootstrap --timeout --config --command-config --set --ca --user --password-file --cert -h --help" ;;
+          -*) words="--if-exists --context -b --bootstrap --timeout --config --command-config --set --ca --user --password-file --cert -h --help" ;;
           *) names=$(__sluice_names topic) ;;
         esac ;;
       esac ;;
@@ -266,6 +274,7 @@ __sluice_words() {
       case $prev in
         --before) : ;;
         --partition) : ;;
+        --context) names=$(__sluice_names context) ;;
         -b | --bootstrap) : ;;
         --timeout) : ;;
         --config | --command-config) : ;;
@@ -276,13 +285,14 @@ __sluice_words() {
         --cert) : ;;
         -o | --output) words="table json" ;;
         *) case $cur in
-          -*) words="--before --partition -b --bootstrap --timeout --config --command-config --set --ca --user --password-file --cert -o --output --heads -h --help" ;;
+          -*) words="--before --partition --context -b --bootstrap --timeout --config --command-config --set --ca --user --password-file --cert -o --output --heads -h --help" ;;
           *) names=$(__sluice_names topic) ;;
         esac ;;
       esac ;;
     "topic accept-loss")
       case $prev in
         --partition) : ;;
+        --context) names=$(__sluice_names context) ;;
         -b | --bootstrap) : ;;
         --timeout) : ;;
         --config | --command-config) : ;;
@@ -293,7 +303,7 @@ __sluice_words() {
         --cert) : ;;
         -o | --output) words="table json" ;;
         *) case $cur in
-          -*) words="--partition -b --bootstrap --timeout --config --command-config --set --ca --user --password-file --cert -o --output --heads -h --help" ;;
+          -*) words="--partition --context -b --bootstrap --timeout --config --command-config --set --ca --user --password-file --cert -o --output --heads -h --help" ;;
           *) names=$(__sluice_names topic) ;;
         esac ;;
       esac ;;
@@ -313,6 +323,7 @@ __sluice_words() {
         --acks) words="all -1 1 0" ;;
         -z | --compression) words="none gzip snappy lz4 zstd" ;;
         --rate) : ;;
+        --context) names=$(__sluice_names context) ;;
         -b | --bootstrap) : ;;
         --timeout) : ;;
         --config | --command-config) : ;;
@@ -322,7 +333,7 @@ __sluice_words() {
         --password-file) : ;;
         --cert) : ;;
         *) case $cur in
-          -*) words="-f --file -o --format -k --key-separator --null --tombstone -H --header --schema --key-schema --message --key-message --registry -p --partition --acks -z --compression --transaction --rate -b --bootstrap --timeout --config --command-config --set --ca --user --password-file --cert -h --help" ;;
+          -*) words="-f --file -o --format -k --key-separator --null --tombstone -H --header --schema --key-schema --message --key-message --registry -p --partition --acks -z --compression --transaction --rate --context -b --bootstrap --timeout --config --command-config --set --ca --user --password-file --cert -h --help" ;;
           *) names=$(__sluice_names topic) ;;
         esac ;;
       esac ;;
@@ -342,6 +353,7 @@ __sluice_words() {
         -g | --group) names=$(__sluice_names group) ;;
         --assignor) words="range roundrobin cooperative-sticky" ;;
         --session-timeout) : ;;
+        --context) names=$(__sluice_names context) ;;
         -b | --bootstrap) : ;;
         --timeout) : ;;
         --config | --command-config) : ;;
@@ -351,13 +363,14 @@ __sluice_words() {
         --password-file) : ;;
         --cert) : ;;
         *) case $cur in
-          -*) words="--from --until -p --partition --filter -n --count -e --exit --committed --format -o --null --no-decode --key-as --value-as --registry -g --group --assignor --session-timeout -b --bootstrap --timeout --config --command-config --set --ca --user --password-file --cert -h --help" ;;
+          -*) words="--from --until -p --partition --filter -n --count -e --exit --committed --format -o --null --no-decode --key-as --value-as --registry -g --group --assignor --session-timeout --context -b --bootstrap --timeout --config --command-config --set --ca --user --password-file --cert -h --help" ;;
           *) names=$(__sluice_names topic) ;;
         esac ;;
       esac ;;
     "group list")
       case $prev in
         --state) words="stable empty preparingrebalance completingrebalance dead assigning reconciling" ;;
+        --context) names=$(__sluice_names context) ;;
         -b | --bootstrap) : ;;
         --timeout) : ;;
         --config | --command-config) : ;;
@@ -368,11 +381,12 @@ __sluice_words() {
         --cert) : ;;
         -o | --output) words="table json" ;;
         *) case $cur in
-          -*) words="--state -b --bootstrap --timeout --config --command-config --set --ca --user --password-file --cert -o --output --heads -h --help" ;;
+          -*) words="--state --context -b --bootstrap --timeout --config --command-config --set --ca --user --password-file --cert -o --output --heads -h --help" ;;
         esac ;;
       esac ;;
     "group describe")
       case $prev in
+        --context) names=$(__sluice_names context) ;;
         -b | --bootstrap) : ;;
         --timeout) : ;;
         --config | --command-config) : ;;
@@ -383,7 +397,7 @@ __sluice_words() {
         --cert) : ;;
         -o | --output) words="table json" ;;
         *) case $cur in
-          -*) words="-b --bootstrap --timeout --config --command-config --set --ca --user --password-file --cert -o --output --heads -h --help" ;;
+          -*) words="--context -b --bootstrap --timeout --config --command-config --set --ca --user --password-file --cert -o --output --heads -h --help" ;;
           *) names=$(__sluice_names group) ;;
         esac ;;
       esac ;;
@@ -391,6 +405,7 @@ __sluice_words() {
       case $prev in
         --topic) : ;;
         --to) : ;;
+        --context) names=$(__sluice_names context) ;;
         -b | --bootstrap) : ;;
         --timeout) : ;;
         --config | --command-config) : ;;
@@ -401,12 +416,13 @@ __sluice_words() {
         --cert) : ;;
         -o | --output) words="table json" ;;
         *) case $cur in
-          -*) words="--topic --all-topics --to --dry-run -b --bootstrap --timeout --config --command-config --set --ca --user --password-file --cert -o --output --heads -h --help" ;;
+          -*) words="--topic --all-topics --to --dry-run --context -b --bootstrap --timeout --config --command-config --set --ca --user --password-file --cert -o --output --heads -h --help" ;;
           *) names=$(__sluice_names group) ;;
         esac ;;
       esac ;;
     "group delete")
       case $prev in
+        --context) names=$(__sluice_names context) ;;
         -b | --bootstrap) : ;;
         --timeout) : ;;
         --config | --command-config) : ;;
@@ -416,12 +432,13 @@ __sluice_words() {
         --password-file) : ;;
         --cert) : ;;
         *) case $cur in
-          -*) words="--if-exists -b --bootstrap --timeout --config --command-config --set --ca --user --password-file --cert -h --help" ;;
+          -*) words="--if-exists --context -b --bootstrap --timeout --config --command-config --set --ca --user --password-file --cert -h --help" ;;
           *) names=$(__sluice_names group) ;;
         esac ;;
       esac ;;
     "group export")
       case $prev in
+        --context) names=$(__sluice_names context) ;;
         -b | --bootstrap) : ;;
         --timeout) : ;;
         --config | --command-config) : ;;
@@ -431,13 +448,14 @@ __sluice_words() {
         --password-file) : ;;
         --cert) : ;;
         *) case $cur in
-          -*) words="-b --bootstrap --timeout --config --command-config --set --ca --user --password-file --cert -h --help" ;;
+          -*) words="--context -b --bootstrap --timeout --config --command-config --set --ca --user --password-file --cert -h --help" ;;
           *) names=$(__sluice_names group) ;;
         esac ;;
       esac ;;
     "group import")
       case $prev in
         -f | --file) : ;;
+        --context) names=$(__sluice_names context) ;;
         -b | --bootstrap) : ;;
         --timeout) : ;;
         --config | --command-config) : ;;
@@ -447,12 +465,13 @@ __sluice_words() {
         --password-file) : ;;
         --cert) : ;;
         *) case $cur in
-          -*) words="-f --file --dry-run -b --bootstrap --timeout --config --command-config --set --ca --user --password-file --cert -h --help" ;;
+          -*) words="-f --file --dry-run --context -b --bootstrap --timeout --config --command-config --set --ca --user --password-file --cert -h --help" ;;
         esac ;;
       esac ;;
     "schema list")
       case $prev in
         --registry) : ;;
+        --context) names=$(__sluice_names context) ;;
         -b | --bootstrap) : ;;
         --timeout) : ;;
         --config | --command-config) : ;;
@@ -463,7 +482,7 @@ __sluice_words() {
         --cert) : ;;
         -o | --output) words="table json" ;;
         *) case $cur in
-          -*) words="--all --registry -b --bootstrap --timeout --config --command-config --set --ca --user --password-file --cert -o --output --heads -h --help" ;;
+          -*) words="--all --registry --context -b --bootstrap --timeout --config --command-config --set --ca --user --password-file --cert -o --output --heads -h --help" ;;
           *) : ;;
         esac ;;
       esac ;;
@@ -472,6 +491,7 @@ __sluice_words() {
         --version) : ;;
         --id) : ;;
         --registry) : ;;
+        --context) names=$(__sluice_names context) ;;
         -b | --bootstrap) : ;;
         --timeout) : ;;
         --config | --command-config) : ;;
@@ -482,7 +502,7 @@ __sluice_words() {
         --cert) : ;;
         -o | --output) words="table json" ;;
         *) case $cur in
-          -*) words="--version --id --registry -b --bootstrap --timeout --config --command-config --set --ca --user --password-file --cert -o --output --heads -h --help" ;;
+          -*) words="--version --id --registry --context -b --bootstrap --timeout --config --command-config --set --ca --user --password-file --cert -o --output --heads -h --help" ;;
           *) : ;;
         esac ;;
       esac ;;
@@ -491,6 +511,7 @@ __sluice_words() {
         --type) words="AVRO JSON PROTOBUF" ;;
         --reference) : ;;
         --registry) : ;;
+        --context) names=$(__sluice_names context) ;;
         -b | --bootstrap) : ;;
         --timeout) : ;;
         --config | --command-config) : ;;
@@ -500,7 +521,7 @@ __sluice_words() {
         --password-file) : ;;
         --cert) : ;;
         *) case $cur in
-          -*) words="--type --reference --normalize --registry -b --bootstrap --timeout --config --command-config --set --ca --user --password-file --cert -h --help" ;;
+          -*) words="--type --reference --normalize --registry --context -b --bootstrap --timeout --config --command-config --set --ca --user --password-file --cert -h --help" ;;
           *) : ;;
         esac ;;
       esac ;;
@@ -509,6 +530,7 @@ __sluice_words() {
         --type) words="AVRO JSON PROTOBUF" ;;
         --reference) : ;;
         --registry) : ;;
+        --context) names=$(__sluice_names context) ;;
         -b | --bootstrap) : ;;
         --timeout) : ;;
         --config | --command-config) : ;;
@@ -518,7 +540,7 @@ __sluice_words() {
         --password-file) : ;;
         --cert) : ;;
         *) case $cur in
-          -*) words="--type --reference --registry -b --bootstrap --timeout --config --command-config --set --ca --user --password-file --cert -h --help" ;;
+          -*) words="--type --reference --registry --context -b --bootstrap --timeout --config --command-config --set --ca --user --password-file --cert -h --help" ;;
           *) : ;;
         esac ;;
       esac ;;
@@ -526,6 +548,7 @@ __sluice_words() {
       case $prev in
         --to) words="NONE BACKWARD BACKWARD_TRANSITIVE FORWARD FORWARD_TRANSITIVE FULL FULL_TRANSITIVE" ;;
         --registry) : ;;
+        --context) names=$(__sluice_names context) ;;
         -b | --bootstrap) : ;;
         --timeout) : ;;
         --config | --command-config) : ;;
@@ -536,7 +559,7 @@ __sluice_words() {
         --cert) : ;;
         -o | --output) words="table json" ;;
         *) case $cur in
-          -*) words="--to --unset --registry -b --bootstrap --timeout --config --command-config --set --ca --user --password-file --cert -o --output --heads -h --help" ;;
+          -*) words="--to --unset --registry --context -b --bootstrap --timeout --config --command-config --set --ca --user --password-file --cert -o --output --heads -h --help" ;;
           *) : ;;
         esac ;;
       esac ;;
@@ -544,6 +567,7 @@ __sluice_words() {
       case $prev in
         --to) words="READWRITE READONLY READONLY_OVERRIDE IMPORT FORWARD" ;;
         --registry) : ;;
+        --context) names=$(__sluice_names context) ;;
         -b | --bootstrap) : ;;
         --timeout) : ;;
         --config | --command-config) : ;;
@@ -554,7 +578,7 @@ __sluice_words() {
         --cert) : ;;
         -o | --output) words="table json" ;;
         *) case $cur in
-          -*) words="--to --unset --force --registry -b --bootstrap --timeout --config --command-config --set --ca --user --password-file --cert -o --output --heads -h --help" ;;
+          -*) words="--to --unset --force --registry --context -b --bootstrap --timeout --config --command-config --set --ca --user --password-file --cert -o --output --heads -h --help" ;;
           *) : ;;
         esac ;;
       esac ;;
@@ -562,6 +586,7 @@ __sluice_words() {
       case $prev in
         --version) : ;;
         --registry) : ;;
+        --context) names=$(__sluice_names context) ;;
         -b | --bootstrap) : ;;
         --timeout) : ;;
         --config | --command-config) : ;;
@@ -571,13 +596,14 @@ __sluice_words() {
         --password-file) : ;;
         --cert) : ;;
         *) case $cur in
-          -*) words="--version --permanent --registry -b --bootstrap --timeout --config --command-config --set --ca --user --password-file --cert -h --help" ;;
+          -*) words="--version --permanent --registry --context -b --bootstrap --timeout --config --command-config --set --ca --user --password-file --cert -h --help" ;;
           *) : ;;
         esac ;;
       esac ;;
     "schema export")
       case $prev in
         --registry) : ;;
+        --context) names=$(__sluice_names context) ;;
         -b | --bootstrap) : ;;
         --timeout) : ;;
         --config | --command-config) : ;;
@@ -587,7 +613,7 @@ __sluice_words() {
         --password-file) : ;;
         --cert) : ;;
         *) case $cur in
-          -*) words="--registry -b --bootstrap --timeout --config --command-config --set --ca --user --password-file --cert -h --help" ;;
+          -*) words="--registry --context -b --bootstrap --timeout --config --command-config --set --ca --user --password-file --cert -h --help" ;;
           *) : ;;
         esac ;;
       esac ;;
@@ -595,6 +621,7 @@ __sluice_words() {
       case $prev in
         -f | --file) : ;;
         --registry) : ;;
+        --context) names=$(__sluice_names context) ;;
         -b | --bootstrap) : ;;
         --timeout) : ;;
         --config | --command-config) : ;;
@@ -604,7 +631,7 @@ __sluice_words() {
         --password-file) : ;;
         --cert) : ;;
         *) case $cur in
-          -*) words="-f --file --registry -b --bootstrap --timeout --config --command-config --set --ca --user --password-file --cert -h --help" ;;
+          -*) words="-f --file --registry --context -b --bootstrap --timeout --config --command-config --set --ca --user --password-file --cert -h --help" ;;
         esac ;;
       esac ;;
     "config list")
@@ -612,6 +639,7 @@ __sluice_words() {
         --topic) names=$(__sluice_names topic) ;;
         --broker) : ;;
         --group) names=$(__sluice_names group) ;;
+        --context) names=$(__sluice_names context) ;;
         -b | --bootstrap) : ;;
         --timeout) : ;;
         --config | --command-config) : ;;
@@ -622,7 +650,7 @@ __sluice_words() {
         --cert) : ;;
         -o | --output) words="table json" ;;
         *) case $cur in
-          -*) words="--topic --broker --all-brokers --group --all -b --bootstrap --timeout --config --command-config --set --ca --user --password-file --cert -o --output --heads -h --help" ;;
+          -*) words="--topic --broker --all-brokers --group --all --context -b --bootstrap --timeout --config --command-config --set --ca --user --password-file --cert -o --output --heads -h --help" ;;
         esac ;;
       esac ;;
     "config get")
@@ -630,6 +658,7 @@ __sluice_words() {
         --topic) names=$(__sluice_names topic) ;;
         --broker) : ;;
         --group) names=$(__sluice_names group) ;;
+        --context) names=$(__sluice_names context) ;;
         -b | --bootstrap) : ;;
         --timeout) : ;;
         --config | --command-config) : ;;
@@ -639,7 +668,7 @@ __sluice_words() {
         --password-file) : ;;
         --cert) : ;;
         *) case $cur in
-          -*) words="--topic --broker --all-brokers --group -b --bootstrap --timeout --config --command-config --set --ca --user --password-file --cert -h --help" ;;
+          -*) words="--topic --broker --all-brokers --group --context -b --bootstrap --timeout --config --command-config --set --ca --user --password-file --cert -h --help" ;;
           *) words="cleanup.policy compression.gzip.level compression.lz4.level compression.type compression.zstd.level delete.retention.ms errors.deadletterqueue.group.enable file.delete.delay.ms flush.messages flush.ms follower.replication.throttled.replicas index.interval.bytes internal.segment.bytes leader.replication.throttled.replicas local.retention.bytes local.retention.ms max.compaction.lag.ms max.decompressed.message.bytes max.message.bytes message.timestamp.after.max.ms message.timestamp.before.max.ms message.timestamp.type min.cleanable.dirty.ratio min.compaction.lag.ms min.insync.replicas preallocate remote.copy.lag.bytes remote.copy.lag.ms remote.log.copy.disable remote.log.delete.on.disable remote.storage.enable retention.bytes max.decompressed.batch.bytes retention.disk.percent retention.ms segment.bytes segment.index.bytes segment.jitter.ms segment.ms unclean.leader.election.enable confluent.key.schema.validation confluent.key.subject.name.strategy confluent.value.schema.validation confluent.value.subject.name.strategy redpanda.key.schema.id.validation redpanda.key.subject.name.strategy redpanda.value.schema.id.validation redpanda.value.subject.name.strategy schema.data.validation" ;;
         esac ;;
       esac ;;
@@ -648,6 +677,7 @@ __sluice_words() {
         --topic) names=$(__sluice_names topic) ;;
         --broker) : ;;
         --group) names=$(__sluice_names group) ;;
+        --context) names=$(__sluice_names context) ;;
         -b | --bootstrap) : ;;
         --timeout) : ;;
         --config | --command-config) : ;;
@@ -657,29 +687,14 @@ __sluice_words() {
         --password-file) : ;;
         --cert) : ;;
         *) case $cur in
-          -*) words="--topic --broker --all-brokers --group -b --bootstrap --timeout --config --command-config --set --ca --user --password-file --cert -h --help" ;;
+          -*) words="--topic --broker --all-brokers --group --context -b --bootstrap --timeout --config --command-config --set --ca --user --password-file --cert -h --help" ;;
           *) words="cleanup.policy compression.gzip.level compression.lz4.level compression.type compression.zstd.level delete.retention.ms errors.deadletterqueue.group.enable file.delete.delay.ms flush.messages flush.ms follower.replication.throttled.replicas index.interval.bytes internal.segment.bytes leader.replication.throttled.replicas local.retention.bytes local.retention.ms max.compaction.lag.ms max.decompressed.message.bytes max.message.bytes message.timestamp.after.max.ms message.timestamp.before.max.ms message.timestamp.type min.cleanable.dirty.ratio min.compaction.lag.ms min.insync.replicas preallocate remote.copy.lag.bytes remote.copy.lag.ms remote.log.copy.disable remote.log.delete.on.disable remote.storage.enable retention.bytes max.decompressed.batch.bytes retention.disk.percent retention.ms segment.bytes segment.index.bytes segment.jitter.ms segment.ms unclean.leader.election.enable confluent.key.schema.validation confluent.key.subject.name.strategy confluent.value.schema.validation confluent.value.subject.name.strategy redpanda.key.schema.id.validation redpanda.key.subject.name.strategy redpanda.value.schema.id.validation redpanda.value.subject.name.strategy schema.data.validation" ;;
         esac ;;
       esac ;;
-    "user create")
+    "apply "*)
       case $prev in
-        --new-password-file) : ;;
-        --iterations) : ;;
-        -b | --bootstrap) : ;;
-        --timeout) : ;;
-        --config | --command-config) : ;;
-        --set) : ;;
-        --ca) : ;;
-        --user) : ;;
-        --password-file) : ;;
-        --cert) : ;;
-        *) case $cur in
-          -*) words="--new-password-file --iterations -b --bootstrap --timeout --config --command-config --set --ca --user --password-file --cert -h --help" ;;
-          *) : ;;
-        esac ;;
-      esac ;;
-    "user list")
-      case $prev in
+        --registry) : ;;
+        --context) names=$(__sluice_names context) ;;
         -b | --bootstrap) : ;;
         --timeout) : ;;
         --config | --command-config) : ;;
@@ -690,13 +705,66 @@ __sluice_words() {
         --cert) : ;;
         -o | --output) words="table json" ;;
         *) case $cur in
-          -*) words="-b --bootstrap --timeout --config --command-config --set --ca --user --password-file --cert -o --output --heads -h --help" ;;
+          -*) words="--plan --dry-run --prune -y --yes --reset-secrets --registry --context -b --bootstrap --timeout --config --command-config --set --ca --user --password-file --cert -o --output --heads -h --help" ;;
+          *) : ;;
+        esac ;;
+      esac ;;
+    "export "*)
+      case $prev in
+        --only) words="configs topics schemas quotas acls users" ;;
+        --registry) : ;;
+        --context) names=$(__sluice_names context) ;;
+        -b | --bootstrap) : ;;
+        --timeout) : ;;
+        --config | --command-config) : ;;
+        --set) : ;;
+        --ca) : ;;
+        --user) : ;;
+        --password-file) : ;;
+        --cert) : ;;
+        *) case $cur in
+          -*) words="--only --registry --context -b --bootstrap --timeout --config --command-config --set --ca --user --password-file --cert -h --help" ;;
+        esac ;;
+      esac ;;
+    "user create")
+      case $prev in
+        --new-password-file) : ;;
+        --iterations) : ;;
+        --context) names=$(__sluice_names context) ;;
+        -b | --bootstrap) : ;;
+        --timeout) : ;;
+        --config | --command-config) : ;;
+        --set) : ;;
+        --ca) : ;;
+        --user) : ;;
+        --password-file) : ;;
+        --cert) : ;;
+        *) case $cur in
+          -*) words="--new-password-file --iterations --context -b --bootstrap --timeout --config --command-config --set --ca --user --password-file --cert -h --help" ;;
+          *) : ;;
+        esac ;;
+      esac ;;
+    "user list")
+      case $prev in
+        --context) names=$(__sluice_names context) ;;
+        -b | --bootstrap) : ;;
+        --timeout) : ;;
+        --config | --command-config) : ;;
+        --set) : ;;
+        --ca) : ;;
+        --user) : ;;
+        --password-file) : ;;
+        --cert) : ;;
+        -o | --output) words="table json" ;;
+        *) case $cur in
+          -*) words="--context -b --bootstrap --timeout --config --command-config --set --ca --user --password-file --cert -o --output --heads -h --help" ;;
         esac ;;
       esac ;;
     "user password")
       case $prev in
         --new-password-file) : ;;
         --iterations) : ;;
+        --context) names=$(__sluice_names context) ;;
         -b | --bootstrap) : ;;
         --timeout) : ;;
         --config | --command-config) : ;;
@@ -706,12 +774,13 @@ __sluice_words() {
         --password-file) : ;;
         --cert) : ;;
         *) case $cur in
-          -*) words="--new-password-file --iterations -b --bootstrap --timeout --config --command-config --set --ca --user --password-file --cert -h --help" ;;
+          -*) words="--new-password-file --iterations --context -b --bootstrap --timeout --config --command-config --set --ca --user --password-file --cert -h --help" ;;
           *) names=$(__sluice_names user) ;;
         esac ;;
       esac ;;
     "user delete")
       case $prev in
+        --context) names=$(__sluice_names context) ;;
         -b | --bootstrap) : ;;
         --timeout) : ;;
         --config | --command-config) : ;;
@@ -721,7 +790,7 @@ __sluice_words() {
         --password-file) : ;;
         --cert) : ;;
         *) case $cur in
-          -*) words="-b --bootstrap --timeout --config --command-config --set --ca --user --password-file --cert -h --help" ;;
+          -*) words="--context -b --bootstrap --timeout --config --command-config --set --ca --user --password-file --cert -h --help" ;;
           *) names=$(__sluice_names user) ;;
         esac ;;
       esac ;;
@@ -729,6 +798,7 @@ __sluice_words() {
       case $prev in
         --state) words="Empty Ongoing PrepareCommit PrepareAbort CompleteCommit CompleteAbort" ;;
         --open-for) : ;;
+        --context) names=$(__sluice_names context) ;;
         -b | --bootstrap) : ;;
         --timeout) : ;;
         --config | --command-config) : ;;
@@ -739,11 +809,12 @@ __sluice_words() {
         --cert) : ;;
         -o | --output) words="table json" ;;
         *) case $cur in
-          -*) words="--state --open-for --hanging -b --bootstrap --timeout --config --command-config --set --ca --user --password-file --cert -o --output --heads -h --help" ;;
+          -*) words="--state --open-for --hanging --context -b --bootstrap --timeout --config --command-config --set --ca --user --password-file --cert -o --output --heads -h --help" ;;
         esac ;;
       esac ;;
     "transaction describe")
       case $prev in
+        --context) names=$(__sluice_names context) ;;
         -b | --bootstrap) : ;;
         --timeout) : ;;
         --config | --command-config) : ;;
@@ -754,12 +825,13 @@ __sluice_words() {
         --cert) : ;;
         -o | --output) words="table json" ;;
         *) case $cur in
-          -*) words="-b --bootstrap --timeout --config --command-config --set --ca --user --password-file --cert -o --output --heads -h --help" ;;
+          -*) words="--context -b --bootstrap --timeout --config --command-config --set --ca --user --password-file --cert -o --output --heads -h --help" ;;
           *) names=$(__sluice_names transaction) ;;
         esac ;;
       esac ;;
     "transaction abort")
       case $prev in
+        --context) names=$(__sluice_names context) ;;
         -b | --bootstrap) : ;;
         --timeout) : ;;
         --config | --command-config) : ;;
@@ -769,13 +841,14 @@ __sluice_words() {
         --password-file) : ;;
         --cert) : ;;
         *) case $cur in
-          -*) words="--hanging -b --bootstrap --timeout --config --command-config --set --ca --user --password-file --cert -h --help" ;;
+          -*) words="--hanging --context -b --bootstrap --timeout --config --command-config --set --ca --user --password-file --cert -h --help" ;;
           *) names=$(__sluice_names transaction) ;;
         esac ;;
       esac ;;
     "acl list")
       case $prev in
         --for) names=$(__sluice_names user) ;;
+        --context) names=$(__sluice_names context) ;;
         -b | --bootstrap) : ;;
         --timeout) : ;;
         --config | --command-config) : ;;
@@ -786,13 +859,14 @@ __sluice_words() {
         --cert) : ;;
         -o | --output) words="table json" ;;
         *) case $cur in
-          -*) words="--for -b --bootstrap --timeout --config --command-config --set --ca --user --password-file --cert -o --output --heads -h --help" ;;
+          -*) words="--for --context -b --bootstrap --timeout --config --command-config --set --ca --user --password-file --cert -o --output --heads -h --help" ;;
           *) : ;;
         esac ;;
       esac ;;
     "acl add")
       case $prev in
         --host) : ;;
+        --context) names=$(__sluice_names context) ;;
         -b | --bootstrap) : ;;
         --timeout) : ;;
         --config | --command-config) : ;;
@@ -802,13 +876,14 @@ __sluice_words() {
         --password-file) : ;;
         --cert) : ;;
         *) case $cur in
-          -*) words="--deny --host -b --bootstrap --timeout --config --command-config --set --ca --user --password-file --cert -h --help" ;;
+          -*) words="--deny --host --context -b --bootstrap --timeout --config --command-config --set --ca --user --password-file --cert -h --help" ;;
           *) : ;;
         esac ;;
       esac ;;
     "acl remove")
       case $prev in
         --host) : ;;
+        --context) names=$(__sluice_names context) ;;
         -b | --bootstrap) : ;;
         --timeout) : ;;
         --config | --command-config) : ;;
@@ -819,7 +894,7 @@ __sluice_words() {
         --cert) : ;;
         -o | --output) words="table json" ;;
         *) case $cur in
-          -*) words="--host -b --bootstrap --timeout --config --command-config --set --ca --user --password-file --cert -o --output --heads -h --help" ;;
+          -*) words="--host --context -b --bootstrap --timeout --config --command-config --set --ca --user --password-file --cert -o --output --heads -h --help" ;;
           *) : ;;
         esac ;;
       esac ;;
@@ -827,6 +902,7 @@ __sluice_words() {
       case $prev in
         --for) names=$(__sluice_names user) ;;
         --resource) : ;;
+        --context) names=$(__sluice_names context) ;;
         -b | --bootstrap) : ;;
         --timeout) : ;;
         --config | --command-config) : ;;
@@ -837,7 +913,7 @@ __sluice_words() {
         --cert) : ;;
         -o | --output) words="table json" ;;
         *) case $cur in
-          -*) words="--for --resource -b --bootstrap --timeout --config --command-config --set --ca --user --password-file --cert -o --output --heads -h --help" ;;
+          -*) words="--for --resource --context -b --bootstrap --timeout --config --command-config --set --ca --user --password-file --cert -o --output --heads -h --help" ;;
         esac ;;
       esac ;;
     "quota list")
@@ -845,6 +921,7 @@ __sluice_words() {
         --for) names=$(__sluice_names user) ;;
         --client-id) : ;;
         --ip) : ;;
+        --context) names=$(__sluice_names context) ;;
         -b | --bootstrap) : ;;
         --timeout) : ;;
         --config | --command-config) : ;;
@@ -855,7 +932,7 @@ __sluice_words() {
         --cert) : ;;
         -o | --output) words="table json" ;;
         *) case $cur in
-          -*) words="--for --client-id --ip -b --bootstrap --timeout --config --command-config --set --ca --user --password-file --cert -o --output --heads -h --help" ;;
+          -*) words="--for --client-id --ip --context -b --bootstrap --timeout --config --command-config --set --ca --user --password-file --cert -o --output --heads -h --help" ;;
         esac ;;
       esac ;;
     "quota add")
@@ -863,6 +940,7 @@ __sluice_words() {
         --for) names=$(__sluice_names user) ;;
         --client-id) : ;;
         --ip) : ;;
+        --context) names=$(__sluice_names context) ;;
         -b | --bootstrap) : ;;
         --timeout) : ;;
         --config | --command-config) : ;;
@@ -872,7 +950,7 @@ __sluice_words() {
         --password-file) : ;;
         --cert) : ;;
         *) case $cur in
-          -*) words="--for --client-id --ip -b --bootstrap --timeout --config --command-config --set --ca --user --password-file --cert -h --help" ;;
+          -*) words="--for --client-id --ip --context -b --bootstrap --timeout --config --command-config --set --ca --user --password-file --cert -h --help" ;;
           *) : ;;
         esac ;;
       esac ;;
@@ -881,6 +959,7 @@ __sluice_words() {
         --for) names=$(__sluice_names user) ;;
         --client-id) : ;;
         --ip) : ;;
+        --context) names=$(__sluice_names context) ;;
         -b | --bootstrap) : ;;
         --timeout) : ;;
         --config | --command-config) : ;;
@@ -890,13 +969,14 @@ __sluice_words() {
         --password-file) : ;;
         --cert) : ;;
         *) case $cur in
-          -*) words="--for --client-id --ip -b --bootstrap --timeout --config --command-config --set --ca --user --password-file --cert -h --help" ;;
+          -*) words="--for --client-id --ip --context -b --bootstrap --timeout --config --command-config --set --ca --user --password-file --cert -h --help" ;;
           *) : ;;
         esac ;;
       esac ;;
     "cluster status")
       case $prev in
         -w | --watch) : ;;
+        --context) names=$(__sluice_names context) ;;
         -b | --bootstrap) : ;;
         --timeout) : ;;
         --config | --command-config) : ;;
@@ -907,12 +987,13 @@ __sluice_words() {
         --cert) : ;;
         -o | --output) words="table json" ;;
         *) case $cur in
-          -*) words="-w --watch -b --bootstrap --timeout --config --command-config --set --ca --user --password-file --cert -o --output --heads -h --help" ;;
+          -*) words="-w --watch --context -b --bootstrap --timeout --config --command-config --set --ca --user --password-file --cert -o --output --heads -h --help" ;;
         esac ;;
       esac ;;
     "cluster quorum")
       case $prev in
         --address) : ;;
+        --context) names=$(__sluice_names context) ;;
         -b | --bootstrap) : ;;
         --timeout) : ;;
         --config | --command-config) : ;;
@@ -923,7 +1004,7 @@ __sluice_words() {
         --cert) : ;;
         -o | --output) words="table json" ;;
         *) case $cur in
-          -*) words="--address -b --bootstrap --timeout --config --command-config --set --ca --user --password-file --cert -o --output --heads -h --help" ;;
+          -*) words="--address --context -b --bootstrap --timeout --config --command-config --set --ca --user --password-file --cert -o --output --heads -h --help" ;;
           *) words="add remove" ;;
         esac ;;
       esac ;;
@@ -932,6 +1013,7 @@ __sluice_words() {
         -p | --partition) : ;;
         -f | --file) : ;;
         --throttle) : ;;
+        --context) names=$(__sluice_names context) ;;
         -b | --bootstrap) : ;;
         --timeout) : ;;
         --config | --command-config) : ;;
@@ -942,13 +1024,14 @@ __sluice_words() {
         --cert) : ;;
         -o | --output) words="table json" ;;
         *) case $cur in
-          -*) words="-p --partition -f --file --execute --cancel --throttle --wait -b --bootstrap --timeout --config --command-config --set --ca --user --password-file --cert -o --output --heads -h --help" ;;
+          -*) words="-p --partition -f --file --execute --cancel --throttle --wait --context -b --bootstrap --timeout --config --command-config --set --ca --user --password-file --cert -o --output --heads -h --help" ;;
         esac ;;
       esac ;;
     "cluster disks")
       case $prev in
         -m | --move) : ;;
         --throttle) : ;;
+        --context) names=$(__sluice_names context) ;;
         -b | --bootstrap) : ;;
         --timeout) : ;;
         --config | --command-config) : ;;
@@ -959,12 +1042,13 @@ __sluice_words() {
         --cert) : ;;
         -o | --output) words="table json" ;;
         *) case $cur in
-          -*) words="-m --move --throttle --wait -b --bootstrap --timeout --config --command-config --set --ca --user --password-file --cert -o --output --heads -h --help" ;;
+          -*) words="-m --move --throttle --wait --context -b --bootstrap --timeout --config --command-config --set --ca --user --password-file --cert -o --output --heads -h --help" ;;
         esac ;;
       esac ;;
     "cluster elect")
       case $prev in
         -p | --partition) : ;;
+        --context) names=$(__sluice_names context) ;;
         -b | --bootstrap) : ;;
         --timeout) : ;;
         --config | --command-config) : ;;
@@ -975,13 +1059,14 @@ __sluice_words() {
         --cert) : ;;
         -o | --output) words="table json" ;;
         *) case $cur in
-          -*) words="-p --partition --preferred --unclean --all -b --bootstrap --timeout --config --command-config --set --ca --user --password-file --cert -o --output --heads -h --help" ;;
+          -*) words="-p --partition --preferred --unclean --all --context -b --bootstrap --timeout --config --command-config --set --ca --user --password-file --cert -o --output --heads -h --help" ;;
           *) names=$(__sluice_names topic) ;;
         esac ;;
       esac ;;
     "cluster drain")
       case $prev in
         --throttle) : ;;
+        --context) names=$(__sluice_names context) ;;
         -b | --bootstrap) : ;;
         --timeout) : ;;
         --config | --command-config) : ;;
@@ -992,13 +1077,14 @@ __sluice_words() {
         --cert) : ;;
         -o | --output) words="table json" ;;
         *) case $cur in
-          -*) words="--fewer-replicas --throttle --plan --cancel -b --bootstrap --timeout --config --command-config --set --ca --user --password-file --cert -o --output --heads -h --help" ;;
+          -*) words="--fewer-replicas --throttle --plan --cancel --context -b --bootstrap --timeout --config --command-config --set --ca --user --password-file --cert -o --output --heads -h --help" ;;
           *) : ;;
         esac ;;
       esac ;;
     "cluster remove")
       case $prev in
         --throttle) : ;;
+        --context) names=$(__sluice_names context) ;;
         -b | --bootstrap) : ;;
         --timeout) : ;;
         --config | --command-config) : ;;
@@ -1009,7 +1095,7 @@ __sluice_words() {
         --cert) : ;;
         -o | --output) words="table json" ;;
         *) case $cur in
-          -*) words="--fewer-replicas --throttle --yes --cancel -b --bootstrap --timeout --config --command-config --set --ca --user --password-file --cert -o --output -h --help" ;;
+          -*) words="--fewer-replicas --throttle --yes --cancel --context -b --bootstrap --timeout --config --command-config --set --ca --user --password-file --cert -o --output -h --help" ;;
           *) : ;;
         esac ;;
       esac ;;
@@ -1040,6 +1126,7 @@ __sluice_words() {
       case $prev in
         --max-moves) : ;;
         --throttle) : ;;
+        --context) names=$(__sluice_names context) ;;
         -b | --bootstrap) : ;;
         --timeout) : ;;
         --config | --command-config) : ;;
@@ -1050,11 +1137,12 @@ __sluice_words() {
         --cert) : ;;
         -o | --output) words="table json" ;;
         *) case $cur in
-          -*) words="--plan --max-moves --throttle --wait -b --bootstrap --timeout --config --command-config --set --ca --user --password-file --cert -o --output --heads -h --help" ;;
+          -*) words="--plan --max-moves --throttle --wait --context -b --bootstrap --timeout --config --command-config --set --ca --user --password-file --cert -o --output --heads -h --help" ;;
         esac ;;
       esac ;;
     "cluster features")
       case $prev in
+        --context) names=$(__sluice_names context) ;;
         -b | --bootstrap) : ;;
         --timeout) : ;;
         --config | --command-config) : ;;
@@ -1065,11 +1153,12 @@ __sluice_words() {
         --cert) : ;;
         -o | --output) words="table json" ;;
         *) case $cur in
-          -*) words="-b --bootstrap --timeout --config --command-config --set --ca --user --password-file --cert -o --output --heads -h --help" ;;
+          -*) words="--context -b --bootstrap --timeout --config --command-config --set --ca --user --password-file --cert -o --output --heads -h --help" ;;
         esac ;;
       esac ;;
     "cluster upgrade")
       case $prev in
+        --context) names=$(__sluice_names context) ;;
         -b | --bootstrap) : ;;
         --timeout) : ;;
         --config | --command-config) : ;;
@@ -1080,13 +1169,14 @@ __sluice_words() {
         --cert) : ;;
         -o | --output) words="table json" ;;
         *) case $cur in
-          -*) words="--dry-run -b --bootstrap --timeout --config --command-config --set --ca --user --password-file --cert -o --output --heads -h --help" ;;
+          -*) words="--dry-run --context -b --bootstrap --timeout --config --command-config --set --ca --user --password-file --cert -o --output --heads -h --help" ;;
           *) : ;;
         esac ;;
       esac ;;
     "cluster log-level")
       case $prev in
         --broker) : ;;
+        --context) names=$(__sluice_names context) ;;
         -b | --bootstrap) : ;;
         --timeout) : ;;
         --config | --command-config) : ;;
@@ -1097,7 +1187,7 @@ __sluice_words() {
         --cert) : ;;
         -o | --output) words="table json" ;;
         *) case $cur in
-          -*) words="--broker -b --bootstrap --timeout --config --command-config --set --ca --user --password-file --cert -o --output --heads -h --help" ;;
+          -*) words="--broker --context -b --bootstrap --timeout --config --command-config --set --ca --user --password-file --cert -o --output --heads -h --help" ;;
           *) words="trace debug info warning error" ;;
         esac ;;
       esac ;;
@@ -1143,6 +1233,7 @@ __sluice_words() {
         --session-timeout) : ;;
         --standby-replicas) : ;;
         --registry) : ;;
+        --context) names=$(__sluice_names context) ;;
         -b | --bootstrap) : ;;
         --timeout) : ;;
         --config | --command-config) : ;;
@@ -1152,7 +1243,7 @@ __sluice_words() {
         --password-file) : ;;
         --cert) : ;;
         *) case $cur in
-          -*) words="--application-id --state-dir --guarantee --dead-letter-topic --late-topic --idle-timeout --accept-state-changes --commit-interval --session-timeout --standby-replicas --registry -b --bootstrap --timeout --config --command-config --set --ca --user --password-file --cert -h --help" ;;
+          -*) words="--application-id --state-dir --guarantee --dead-letter-topic --late-topic --idle-timeout --accept-state-changes --commit-interval --session-timeout --standby-replicas --registry --context -b --bootstrap --timeout --config --command-config --set --ca --user --password-file --cert -h --help" ;;
           *) : ;;
         esac ;;
       esac ;;
@@ -1164,6 +1255,7 @@ __sluice_words() {
         --idle-timeout) : ;;
         --registry) : ;;
         --format) : ;;
+        --context) names=$(__sluice_names context) ;;
         -b | --bootstrap) : ;;
         --timeout) : ;;
         --config | --command-config) : ;;
@@ -1173,7 +1265,7 @@ __sluice_words() {
         --password-file) : ;;
         --cert) : ;;
         *) case $cur in
-          -*) words="-i --input --topic --advance --idle-timeout --registry --format -b --bootstrap --timeout --config --command-config --set --ca --user --password-file --cert -h --help" ;;
+          -*) words="-i --input --topic --advance --idle-timeout --registry --format --context -b --bootstrap --timeout --config --command-config --set --ca --user --password-file --cert -h --help" ;;
           *) : ;;
         esac ;;
       esac ;;
@@ -1188,6 +1280,7 @@ __sluice_words() {
         --session-timeout) : ;;
         --standby-replicas) : ;;
         --registry) : ;;
+        --context) names=$(__sluice_names context) ;;
         -b | --bootstrap) : ;;
         --timeout) : ;;
         --config | --command-config) : ;;
@@ -1197,7 +1290,7 @@ __sluice_words() {
         --password-file) : ;;
         --cert) : ;;
         *) case $cur in
-          -*) words="--name --guarantee --dead-letter-topic --late-topic --idle-timeout --accept-state-changes --commit-interval --session-timeout --standby-replicas --registry -b --bootstrap --timeout --config --command-config --set --ca --user --password-file --cert -h --help" ;;
+          -*) words="--name --guarantee --dead-letter-topic --late-topic --idle-timeout --accept-state-changes --commit-interval --session-timeout --standby-replicas --registry --context -b --bootstrap --timeout --config --command-config --set --ca --user --password-file --cert -h --help" ;;
           *) : ;;
         esac ;;
       esac ;;
@@ -1209,6 +1302,7 @@ __sluice_words() {
         --until) : ;;
         -n | --limit) : ;;
         --wait) : ;;
+        --context) names=$(__sluice_names context) ;;
         -b | --bootstrap) : ;;
         --timeout) : ;;
         --config | --command-config) : ;;
@@ -1219,13 +1313,14 @@ __sluice_words() {
         --cert) : ;;
         -o | --output) words="table json" ;;
         *) case $cur in
-          -*) words="--from --to --since --until -n --limit --wait -b --bootstrap --timeout --config --command-config --set --ca --user --password-file --cert -o --output --heads -h --help" ;;
+          -*) words="--from --to --since --until -n --limit --wait --context -b --bootstrap --timeout --config --command-config --set --ca --user --password-file --cert -o --output --heads -h --help" ;;
           *) : ;;
         esac ;;
       esac ;;
     "stream reset")
       case $prev in
         --state-dir) : ;;
+        --context) names=$(__sluice_names context) ;;
         -b | --bootstrap) : ;;
         --timeout) : ;;
         --config | --command-config) : ;;
@@ -1235,12 +1330,13 @@ __sluice_words() {
         --password-file) : ;;
         --cert) : ;;
         *) case $cur in
-          -*) words="--dry-run --state-dir -b --bootstrap --timeout --config --command-config --set --ca --user --password-file --cert -h --help" ;;
+          -*) words="--dry-run --state-dir --context -b --bootstrap --timeout --config --command-config --set --ca --user --password-file --cert -h --help" ;;
           *) : ;;
         esac ;;
       esac ;;
     "stream list")
       case $prev in
+        --context) names=$(__sluice_names context) ;;
         -b | --bootstrap) : ;;
         --timeout) : ;;
         --config | --command-config) : ;;
@@ -1251,12 +1347,13 @@ __sluice_words() {
         --cert) : ;;
         -o | --output) words="table json" ;;
         *) case $cur in
-          -*) words="-b --bootstrap --timeout --config --command-config --set --ca --user --password-file --cert -o --output --heads -h --help" ;;
+          -*) words="--context -b --bootstrap --timeout --config --command-config --set --ca --user --password-file --cert -o --output --heads -h --help" ;;
         esac ;;
       esac ;;
     "stream logs")
       case $prev in
         -n | --last) : ;;
+        --context) names=$(__sluice_names context) ;;
         -b | --bootstrap) : ;;
         --timeout) : ;;
         --config | --command-config) : ;;
@@ -1266,12 +1363,13 @@ __sluice_words() {
         --password-file) : ;;
         --cert) : ;;
         *) case $cur in
-          -*) words="-n --last -f --follow -b --bootstrap --timeout --config --command-config --set --ca --user --password-file --cert -h --help" ;;
+          -*) words="-n --last -f --follow --context -b --bootstrap --timeout --config --command-config --set --ca --user --password-file --cert -h --help" ;;
           *) : ;;
         esac ;;
       esac ;;
     "stream pause")
       case $prev in
+        --context) names=$(__sluice_names context) ;;
         -b | --bootstrap) : ;;
         --timeout) : ;;
         --config | --command-config) : ;;
@@ -1281,12 +1379,13 @@ __sluice_words() {
         --password-file) : ;;
         --cert) : ;;
         *) case $cur in
-          -*) words="-b --bootstrap --timeout --config --command-config --set --ca --user --password-file --cert -h --help" ;;
+          -*) words="--context -b --bootstrap --timeout --config --command-config --set --ca --user --password-file --cert -h --help" ;;
           *) : ;;
         esac ;;
       esac ;;
     "stream resume")
       case $prev in
+        --context) names=$(__sluice_names context) ;;
         -b | --bootstrap) : ;;
         --timeout) : ;;
         --config | --command-config) : ;;
@@ -1296,12 +1395,13 @@ __sluice_words() {
         --password-file) : ;;
         --cert) : ;;
         *) case $cur in
-          -*) words="-b --bootstrap --timeout --config --command-config --set --ca --user --password-file --cert -h --help" ;;
+          -*) words="--context -b --bootstrap --timeout --config --command-config --set --ca --user --password-file --cert -h --help" ;;
           *) : ;;
         esac ;;
       esac ;;
     "stream remove")
       case $prev in
+        --context) names=$(__sluice_names context) ;;
         -b | --bootstrap) : ;;
         --timeout) : ;;
         --config | --command-config) : ;;
@@ -1311,7 +1411,7 @@ __sluice_words() {
         --password-file) : ;;
         --cert) : ;;
         *) case $cur in
-          -*) words="-b --bootstrap --timeout --config --command-config --set --ca --user --password-file --cert -h --help" ;;
+          -*) words="--context -b --bootstrap --timeout --config --command-config --set --ca --user --password-file --cert -h --help" ;;
           *) : ;;
         esac ;;
       esac ;;
@@ -1321,6 +1421,7 @@ __sluice_words() {
         --http-tls) : ;;
         --allow-host) : ;;
         --registry) : ;;
+        --context) names=$(__sluice_names context) ;;
         -b | --bootstrap) : ;;
         --timeout) : ;;
         --config | --command-config) : ;;
@@ -1330,7 +1431,7 @@ __sluice_words() {
         --password-file) : ;;
         --cert) : ;;
         *) case $cur in
-          -*) words="--http --http-tls --allow-host --login --no-login --read-only --registry -b --bootstrap --timeout --config --command-config --set --ca --user --password-file --cert -h --help" ;;
+          -*) words="--http --http-tls --allow-host --login --no-login --read-only --registry --context -b --bootstrap --timeout --config --command-config --set --ca --user --password-file --cert -h --help" ;;
         esac ;;
       esac ;;
     "bench "*)
@@ -1340,6 +1441,7 @@ __sluice_words() {
         --duration) : ;;
         --acks) words="all -1 1 0" ;;
         -z | --compression) words="none gzip snappy lz4 zstd" ;;
+        --context) names=$(__sluice_names context) ;;
         -b | --bootstrap) : ;;
         --timeout) : ;;
         --config | --command-config) : ;;
@@ -1350,13 +1452,14 @@ __sluice_words() {
         --cert) : ;;
         -o | --output) words="table json" ;;
         *) case $cur in
-          -*) words="--rate --size --duration --acks -z --compression -b --bootstrap --timeout --config --command-config --set --ca --user --password-file --cert -o --output --heads -h --help" ;;
+          -*) words="--rate --size --duration --acks -z --compression --context -b --bootstrap --timeout --config --command-config --set --ca --user --password-file --cert -o --output --heads -h --help" ;;
           *) names=$(__sluice_names topic) ;;
         esac ;;
       esac ;;
     "doctor "*)
       case $prev in
         --bundle) : ;;
+        --context) names=$(__sluice_names context) ;;
         -b | --bootstrap) : ;;
         --timeout) : ;;
         --config | --command-config) : ;;
@@ -1367,7 +1470,7 @@ __sluice_words() {
         --cert) : ;;
         -o | --output) words="table json" ;;
         *) case $cur in
-          -*) words="--bundle -b --bootstrap --timeout --config --command-config --set --ca --user --password-file --cert -o --output --heads -h --help" ;;
+          -*) words="--bundle --context -b --bootstrap --timeout --config --command-config --set --ca --user --password-file --cert -o --output --heads -h --help" ;;
         esac ;;
       esac ;;
     "context list")
@@ -1379,6 +1482,7 @@ __sluice_words() {
       esac ;;
     "context set")
       case $prev in
+        --context) names=$(__sluice_names context) ;;
         -b | --bootstrap) : ;;
         --timeout) : ;;
         --config | --command-config) : ;;
@@ -1388,7 +1492,7 @@ __sluice_words() {
         --password-file) : ;;
         --cert) : ;;
         *) case $cur in
-          -*) words="-b --bootstrap --timeout --config --command-config --set --ca --user --password-file --cert -h --help" ;;
+          -*) words="--context -b --bootstrap --timeout --config --command-config --set --ca --user --password-file --cert -h --help" ;;
           *) names=$(__sluice_names context) ;;
         esac ;;
       esac ;;
@@ -1418,7 +1522,7 @@ __sluice_words() {
       case $prev in
         *) case $cur in
           -*) words="-h --help" ;;
-          *) words="broker controller topic produce consume group schema config user transaction acl quota cluster certificate log stream dashboard bench doctor context demo help completions clients scripting dashboard searching consumer-groups queues retention testing running clustering sizing remote-storage buckets security monitoring damage backup upgrading troubleshooting migrating exactly-once streams stream-reference rest schema-registry limits configs metrics" ;;
+          *) words="broker controller topic produce consume group schema config apply export user transaction acl quota cluster certificate log stream dashboard bench doctor context demo help completions clients scripting dashboard searching consumer-groups queues retention cluster-file testing running clustering sizing remote-storage buckets security monitoring damage backup upgrading troubleshooting migrating exactly-once streams stream-reference rest schema-registry limits configs metrics" ;;
         esac ;;
       esac ;;
     "completions "*)

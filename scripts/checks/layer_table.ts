@@ -55,6 +55,7 @@ export const layers: Readonly<Record<string, readonly string[]>> = {
     "http",
     "schemas",
     "registry",
+    "admin",
   ],
   cli: [
     ...foundation,

@@ -113,6 +113,12 @@ export const catalog: Group = {
       command("get", "Print the value of one config", () => import("./config/list.ts")),
       command("set", "Set configs, or reset them to their defaults", () => import("./config/set.ts")),
     ]),
+    command(
+      "apply",
+      "Make topics, users, ACLs and more as a file says",
+      () => import("./apply/command.ts"),
+    ),
+    command("export", "Print a cluster's settings as a file for apply", () => import("./apply/command.ts")),
     group("user", "Create, list and delete users, and set their passwords", [
       command("create", "Create a user who logs in with a password", () => import("./user/create.ts")),
       command("list", "List the users of a cluster", () => import("./user/list.ts")),

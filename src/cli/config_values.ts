@@ -1,24 +1,16 @@
 /** Configs as people write them: `7d` and `10MiB` become the plain values that brokers take. */
 
-import { parseHumanValue } from "../config/human_values.ts";
-import { nearest } from "../config/suggest.ts";
+import { misspelling, plainValue } from "../config/human_values.ts";
 import { definitionIn, type Table } from "../config/table.ts";
-import { formatValue } from "../config/values.ts";
-import { UsageError } from "../core/errors.ts";
 import { CommandError } from "./exit.ts";
 import { parsePair } from "./options.ts";
-
-/** The most letters by which a typing error differs from the intended name. */
-const SLIP_LETTERS = 3;
 
 /**
  * Checks the name of a config. Unknown names are left to the broker, which may be newer; a name that looks like a
  * typing error throws {@link CommandError}, like a refusal by the broker.
  */
 export function configName(name: string, table: Table): string {
-  const near = definitionIn(table, name) === undefined
-    ? nearest(name, Object.keys(table), SLIP_LETTERS)
-    : null;
+  const near = misspelling(name, table);
   if (near !== null) throw new CommandError(`${name}: unknown config; did you mean ${near}?`);
   return name;
 }
@@ -27,10 +19,7 @@ export function configName(name: string, table: Table): string {
 export function parseConfig(text: string, table: Table): readonly [string, string] {
   const [name, value] = parsePair(text);
   const definition = definitionIn(table, configName(name, table));
-  if (definition === undefined) return [name, value];
-  const parsed = parseHumanValue(name, definition, value);
-  if (!parsed.ok) throw new UsageError(parsed.problem);
-  return [name, formatValue(definition.type, parsed.value, { parsedFrom: value }) ?? value];
+  return [name, definition === undefined ? value : plainValue(name, definition, value)];
 }
 
 /** The configs by name. Throws {@link CommandError} for a name that is given twice, as brokers refuse it. */

@@ -12,7 +12,7 @@ import { accessFlags, accessFlagsOfTopics } from "./access_flags.ts";
 import type { ValuesOf } from "./command.ts";
 import { type CliContext, ExitCode, sayLine, steer, WIPE_LINE } from "./context.ts";
 import { CommandError } from "./exit.ts";
-import { duration, message, option, optional, valueOf, withDefault } from "./options.ts";
+import { duration, message, option, optional, string, valueOf, withDefault } from "./options.ts";
 import { outputFlags } from "./output.ts";
 
 const DEFAULT_BOOTSTRAP: readonly Address[] = [{ host: "127.0.0.1", port: 9092 }];
@@ -33,6 +33,10 @@ export function parseAddresses(text: string): readonly Address[] {
 }
 
 const placeFlags = {
+  context: optional(option("--context", string({ metavar: "CONTEXT" }), {
+    description:
+      message`Use a saved context for this command. Default: SLUICE_CONTEXT, or the context in use.`,
+  })),
   bootstrap: optional(
     option("-b", "--bootstrap", valueOf("HOST:PORT,...", parseAddresses), {
       description:
@@ -85,6 +89,17 @@ async function accessFor(options: ConnectionOptions, context: CliContext): Promi
 /** Adds the file of client configs to the options: that of SLUICE_CLIENT_CONFIG, or of the context in use. */
 export async function withClientConfig<O extends ConnectionOptions>(options: O, context: CliContext) {
   const { process } = context;
+  if (options.context !== undefined) {
+    const inUse = (await contextInUse(context, options.context))!;
+    if (options.clientConfig && options.clientConfig !== inUse.clientConfig) {
+      throw new UsageError("--context and --config cannot be used together; use --set for single configs");
+    }
+    // The brokers that the context remembers may be others than those of --bootstrap.
+    return {
+      options: { ...options, clientConfig: inUse.clientConfig },
+      inUse: options.bootstrap ? null : inUse,
+    };
+  }
   const clientConfig = options.clientConfig ?? (process.env("SLUICE_CLIENT_CONFIG") || undefined);
   const isNamed = (options.bootstrap ?? clientConfig) !== undefined || process.env("SLUICE_BOOTSTRAP");
   const inUse = isNamed ? null : await contextInUse(context);
@@ -92,10 +107,11 @@ export async function withClientConfig<O extends ConnectionOptions>(options: O, 
   return { options: { ...options, clientConfig: (clientConfig ?? inUse?.clientConfig) || undefined }, inUse };
 }
 
-async function contextInUse(context: CliContext) {
-  const { contextFile, currentContext } = await import("./context_files.ts");
-  const name = currentContext(context);
+async function contextInUse(context: CliContext, chosen?: string) {
+  const { contextFile, currentContext, mustExist } = await import("./context_files.ts");
+  const name = chosen ?? currentContext(context);
   if (name === null) return null;
+  if (chosen !== undefined) mustExist(name, context);
   const { metBrokers, rememberBrokers } = await import("./met_brokers.ts");
   return {
     name,

@@ -6,8 +6,8 @@ import { UsageError } from "../core/errors.ts";
 import { formatAddress } from "../platform/address.ts";
 import type { AccessOptions } from "./access_flags.ts";
 import { defineCommand } from "./command.ts";
-import { connectionFlags } from "./connect.ts";
-import { contextFile, contextNames, currentContext, useContext } from "./context_files.ts";
+import { connectionFlags, withClientConfig } from "./connect.ts";
+import { contextFile, contextNames, currentContext, mustExist, useContext } from "./context_files.ts";
 import type { CliContext } from "./context.ts";
 import { readTextFile } from "./files.ts";
 import { forgetBrokers } from "./met_brokers.ts";
@@ -19,15 +19,6 @@ const name = argument(string({ metavar: "CONTEXT" }));
 
 function settingsOf(context: CliContext, name: string): Map<string, string> {
   return parseProperties(readTextFile(context.platform.disk, contextFile(name, context)));
-}
-
-function mustExist(name: string, context: CliContext): void {
-  if (context.platform.disk.exists(contextFile(name, context))) return;
-  const known = contextNames(context);
-  throw new UsageError(
-    `unknown context "${name}"; ` +
-      (known.length === 0 ? "none is set" : `there are ${known.join(", ")}`),
-  );
 }
 
 export const listCommand = defineCommand({
@@ -83,7 +74,10 @@ export const setCommand = defineCommand({
     ],
   ],
   async run(options, context) {
-    const settings = await keptSettings(options, context);
+    const copied = options.context === undefined
+      ? options
+      : (await withClientConfig(options, context)).options;
+    const settings = await keptSettings(copied, context);
     if (options.bootstrap !== undefined) {
       settings.set("bootstrap.servers", options.bootstrap.map(formatAddress).join());
     }

@@ -37,6 +37,16 @@ export function contextNames(context: CliContext): string[] {
     .map(({ name }) => name.slice(0, -SUFFIX.length));
 }
 
+/** Throws {@link UsageError} for an unknown context. */
+export function mustExist(name: string, context: CliContext): void {
+  if (context.platform.disk.exists(contextFile(name, context))) return;
+  const known = contextNames(context);
+  throw new UsageError(
+    `unknown context "${name}"; ` +
+      (known.length === 0 ? "none is set" : `there are ${known.join(", ")}`),
+  );
+}
+
 /** The context in use: that of SLUICE_CONTEXT, or the one that was chosen last; null for none. */
 export function currentContext(context: CliContext): string | null {
   const named = context.process.env("SLUICE_CONTEXT");

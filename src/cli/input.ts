@@ -1,6 +1,6 @@
 /** What commands read from a file or from standard input. */
 
-import { textOf } from "../core/bytes.ts";
+import { ByteWriter, textOf } from "../core/bytes.ts";
 import { UsageError } from "../core/errors.ts";
 import { isFields, parseExact } from "../core/exact_json.ts";
 import { notJson } from "../core/text_file.ts";
@@ -35,6 +35,32 @@ export function openSource(file: string | undefined, { process, platform }: CliC
     part: () => open.size > 0 ? Math.min(1, position / open.size) : null,
     close: () => open.close(),
   };
+}
+
+const CHUNK_BYTES = 65_536;
+
+/** All of a file, or of standard input for "-" and without a name. Throws {@link UsageError} for more than `maxBytes`. */
+export async function readAll(
+  file: string | undefined,
+  context: CliContext,
+  maxBytes: number,
+): Promise<Uint8Array> {
+  const source = openSource(file, context);
+  try {
+    return await bytesOf(source, maxBytes);
+  } finally {
+    source.close();
+  }
+}
+
+async function bytesOf(source: ByteSource, maxBytes: number): Promise<Uint8Array> {
+  const writer = new ByteWriter(CHUNK_BYTES);
+  const chunk = new Uint8Array(CHUNK_BYTES);
+  for (let count = await source.read(chunk); count > 0; count = await source.read(chunk)) {
+    writer.writeRaw(chunk.subarray(0, count));
+    if (writer.length > maxBytes) throw new UsageError(`the input exceeds the limit of ${maxBytes} bytes`);
+  }
+  return writer.toBytes();
 }
 
 /** Longer input is something else. */

@@ -45,7 +45,7 @@ async function fromFile(file: string, { platform, process }: CliContext): Promis
 }
 
 /** Reads a line and nothing after it: another password or records may follow. */
-async function readLine(stdin: InputStream): Promise<Uint8Array> {
+export async function readLine(stdin: InputStream): Promise<Uint8Array> {
   const byte = new Uint8Array(1);
   const line: number[] = [];
   while (await stdin.read(byte) > 0 && byte[0] !== 10) {

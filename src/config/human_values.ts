@@ -3,9 +3,12 @@
  * errors.
  */
 
+import { UsageError } from "../core/errors.ts";
 import { type Definition, type Unit, unitOf } from "./definition.ts";
+import { nearest } from "./suggest.ts";
+import { definitionIn, type Table } from "./table.ts";
 import { parseWithUnit } from "./units.ts";
-import { complaintAbout, type Parsed, parseType } from "./values.ts";
+import { complaintAbout, formatValue, type Parsed, parseType } from "./values.ts";
 
 const wholeWanted: Readonly<Record<Unit, string>> = {
   none: "a whole number",
@@ -69,4 +72,19 @@ export function parseHumanValue(name: string, definition: Definition, text: stri
     ? `expected ${wanted}`
     : definition.rule(parsed.value) ?? `expected ${wanted}`;
   return { ok: false, problem: `${name}: ${shown} is not allowed; ${wrong}` };
+}
+
+/** A value as brokers take it: `7d` is `604800000`. Throws {@link UsageError}. */
+export function plainValue(name: string, definition: Definition, text: string): string {
+  const parsed = parseHumanValue(name, definition, text);
+  if (!parsed.ok) throw new UsageError(parsed.problem);
+  return formatValue(definition.type, parsed.value, { parsedFrom: text }) ?? text;
+}
+
+/** The most letters by which a typing error differs from the intended name. */
+const SLIP_LETTERS = 3;
+
+/** The config that an unknown name is a typing error of; null for known names, and those that a newer broker may know. */
+export function misspelling(name: string, table: Table): string | null {
+  return definitionIn(table, name) === undefined ? nearest(name, Object.keys(table), SLIP_LETTERS) : null;
 }

@@ -48,6 +48,11 @@ export const manualPages: readonly ManualPage[] = [
     load: () => import("./retention.md", { with: { type: "text" } }),
   },
   {
+    name: "cluster-file",
+    brief: "Topics, users, ACLs and schemas from a file",
+    load: () => import("./cluster-file.md", { with: { type: "text" } }),
+  },
+  {
     name: "testing",
     brief: "A broker inside your tests",
     load: () => import("./testing.md", { with: { type: "text" } }),

@@ -10,6 +10,8 @@ import { nodeId } from "../core/ids.ts";
 import { VERSION } from "../core/version.ts";
 import type { DirectoryLock } from "../platform/disk.ts";
 import type { Address } from "../platform/network.ts";
+import type { Registry } from "../registry/registry.ts";
+import type { Accounts } from "./accounts.ts";
 import { BrokerPart } from "./broker_part.ts";
 import { ClientListeners } from "./client_listeners.ts";
 import { clusterIdOfVoters, findMembership, nodeIdOf, notesOf, settledConfig } from "./membership.ts";
@@ -49,6 +51,7 @@ interface NodeParts {
   readonly http: NodeHttp | null;
   readonly schemas: NodeSchemaRegistry;
   readonly clients: OwnClients;
+  readonly accounts: Accounts;
   readonly tls: NodeTls;
   readonly ballast: DiskBallast;
   readonly locks: readonly DirectoryLock[];
@@ -198,6 +201,7 @@ export class Node {
       http,
       schemas: context.schemas,
       clients: context.clients,
+      accounts: context.accounts,
       tls: context.tls,
       ballast,
       locks,
@@ -214,6 +218,16 @@ export class Node {
   /** A new client of the cluster with the permissions of a node. The caller closes it. */
   openClient(clientId: string): Cluster {
     return this.#parts.clients.open(clientId);
+  }
+
+  /** The node's schema registry, which is loaded on first use. */
+  openRegistry(): Promise<Registry> {
+    return this.#parts.schemas.open();
+  }
+
+  /** Whether a user of the cluster has this password. */
+  hasPassword(user: string, password: string): Promise<boolean> {
+    return this.#parts.accounts.check(user, password);
   }
 
   /** Leaves the cluster, answers open requests, and closes the logs so that the next start need not check them. */

@@ -11,6 +11,8 @@ export interface BrokerOptions {
   readonly dataDir?: string;
   /** Kafka's broker configs by their names. */
   readonly configs?: Readonly<Record<string, string | number | boolean>>;
+  /** The topics, users, ACLs, quotas and schemas to create: the path of a cluster file, or an object of the same form. */
+  readonly apply?: string | Readonly<Record<string, unknown>>;
   /**
    * Whether the broker's log is written to standard error, or from which level on, or what is called with each line.
    * Nothing is logged unless said.

@@ -6,6 +6,7 @@ import { loadConfig } from "../config/load.ts";
 import { decodeUtf8 } from "../core/bytes.ts";
 import { UsageError } from "../core/errors.ts";
 import { type Logger, silentLogger } from "../core/logger.ts";
+import type { FileAccess } from "../node/apply_file.ts";
 import { Node } from "../node/node.ts";
 import { formatAddress } from "../platform/address.ts";
 import type { Address } from "../platform/network.ts";
@@ -40,7 +41,13 @@ export async function startBroker(options: BrokerOptions = {}): Promise<RunningB
       );
     }
     const logger = loggerFor(log, config, { stderr: process.stderr, clock: platform.clock });
+    const access = { disk: platform.disk, env: (name: string) => process.env(name) };
+    const apply = options.apply === undefined ? null : await clusterFile(options.apply, access);
     const node = await Node.start({ platform, config, logger, usage: process });
+    await apply?.(node, { config, logger }).catch(async (error) => {
+      await node.stop();
+      throw error;
+    });
     const [address] = node.addresses.values();
     const stop = () => node.stop().finally(cleanUp);
     return {
@@ -55,6 +62,15 @@ export async function startBroker(options: BrokerOptions = {}): Promise<RunningB
     cleanUp();
     throw error;
   }
+}
+
+/** Reads the cluster file, and returns the function that applies it. */
+async function clusterFile(file: string | object, access: FileAccess) {
+  const { applyAtStart, readClusterFile } = await import("../node/apply_file.ts");
+  const plan = typeof file === "string"
+    ? readClusterFile(file, access)
+    : readClusterFile("apply", { ...access, content: file });
+  return applyAtStart.bind(null, plan);
 }
 
 function loggerFor(

@@ -85,3 +85,9 @@ export interface Schema<Model = unknown> {
  * reference, each before those that use it. Throws {@link SchemaError}.
  */
 export type ParseSchema = (text: string, references: ReadonlyMap<string, string>) => Schema;
+
+/** The type of the schema in a file, by its extension. */
+export function schemaTypeOfFile(file: string): SchemaType {
+  const name = file.toLowerCase();
+  return name.endsWith(".proto") ? "PROTOBUF" : name.endsWith(".json") ? "JSON" : "AVRO";
+}

@@ -18,6 +18,8 @@ const THREE_NODES = `${BROKER}
   for n in 2 3; do serve "sluice broker --listen 127.0.0.1:909$((n * 2)) --data-dir node-$n --join 127.0.0.1:9092"; done`;
 /** For pages that show the id of a broker, or that need a single node. */
 const ONE_BROKER = { SLUICE_BROKER_CORES: "1" };
+const AUTHORIZER =
+  "--set super.users=User:ANONYMOUS --set authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer";
 const OTHER_MACHINE = "needs another machine";
 
 /** A folder takes the place of the bucket, and loopback that of other hosts. */
@@ -50,6 +52,12 @@ const SCENES: Readonly<Record<string, Scene | (() => Promise<Scene>)>> = {
   searching: { setup: BROKER },
   "consumer-groups": { setup: BROKER, env: ONE_BROKER },
   queues: { setup: `${BROKER}; echo one | sluice produce jobs` },
+  "cluster-file": {
+    setup: `${AVRO}; serve 'sluice broker ${AUTHORIZER}'`,
+    env: { ALICE_PASSWORD: "secret" },
+    before: [[/broker --apply/, "stop; rm -r sluice-data"]],
+    replace: [[/broker --apply/g, `broker ${AUTHORIZER} --apply`]],
+  },
   retention: { setup: BROKER },
   testing: {
     setup:

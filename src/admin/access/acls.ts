@@ -21,7 +21,7 @@ import {
   withDefault,
 } from "../schema.ts";
 import { storedNames, withoutType, withType } from "./principal.ts";
-import { parseResource, resourceText, storedResources } from "./resource.ts";
+import { parseResource, resourceText, type ResourceWord, storedResources } from "./resource.ts";
 
 /** The word for an operation of an ACL, such as `describe-configs`. */
 export function operationText(code: number): string {
@@ -132,36 +132,44 @@ export const addAcls = operation({
     deny: withDefault(boolean({ description: "Deny it, whatever other ACLs allow." }), false),
     host,
   },
-  async run(cluster, { user, operations, resources, deny, host = WILDCARD }) {
-    if (operations.includes(AclOperation.ANY)) {
-      throw new UsageError('the operation "any" is only for filters; expected "all"');
-    }
-    // Brokers would store such ACLs, as Kafka does, but no client ever matches them.
-    const principal = withType(user);
-    if (principal === withType("")) {
-      throw new UsageError(`invalid user "${user}"; expected a name, or "*" for everybody`);
-    }
-    // Brokers validate ranges.
-    if (host !== WILDCARD && !host.includes("/") && parseIp(host) === null) {
-      throw new UsageError(
-        `invalid host "${host}"; expected an address such as 10.1.2.3, or a range such as 10.0.0.0/8`,
-      );
-    }
-    const permissionType = deny ? PermissionType.DENY : PermissionType.ALLOW;
-    const acls = resources.flatMap(({ resourceName, ...resource }) => {
-      if (resourceName === null) throw new UsageError('an ACL needs a resource; "any" is only for filters');
-      return operations.map((operation) => ({
-        ...resource,
-        resourceName,
-        principal,
-        host,
-        operation,
-        permissionType,
-      }));
-    });
-    await client.addAcls(cluster, acls);
-  },
+  run: async (cluster, rule) => await client.addAcls(cluster, aclsOf(rule)),
 });
+
+/** The ACLs of a rule. Throws {@link UsageError}. */
+export function aclsOf({ user, operations, resources, deny, host = WILDCARD }: {
+  readonly user: string;
+  readonly operations: readonly number[];
+  readonly resources: readonly ResourceWord[];
+  readonly deny: boolean;
+  readonly host?: string | undefined;
+}): Acl[] {
+  if (operations.includes(AclOperation.ANY)) {
+    throw new UsageError('the operation "any" is only for filters; expected "all"');
+  }
+  // Brokers would store such ACLs, as Kafka does, but no client ever matches them.
+  const principal = withType(user);
+  if (principal === withType("")) {
+    throw new UsageError(`invalid user "${user}"; expected a name, or "*" for everybody`);
+  }
+  // Brokers validate ranges.
+  if (host !== WILDCARD && !host.includes("/") && parseIp(host) === null) {
+    throw new UsageError(
+      `invalid host "${host}"; expected an address such as 10.1.2.3, or a range such as 10.0.0.0/8`,
+    );
+  }
+  const permissionType = deny ? PermissionType.DENY : PermissionType.ALLOW;
+  return resources.flatMap(({ resourceName, ...resource }) => {
+    if (resourceName === null) throw new UsageError('an ACL needs a resource; "any" is only for filters');
+    return operations.map((operation) => ({
+      ...resource,
+      resourceName,
+      principal,
+      host,
+      operation,
+      permissionType,
+    }));
+  });
+}
 
 export const removeAcls = operation({
   name: "removeAcls",

@@ -1,6 +1,7 @@
 /** The operations on the quotas of users, client ids and addresses. */
 
 import * as client from "../../client/admin/quotas.ts";
+import { parseSize } from "../../config/units.ts";
 import { UsageError } from "../../core/errors.ts";
 import { ClusterRight } from "../../security/acl/rights.ts";
 import { operation, OperationError } from "../operation.ts";
@@ -18,10 +19,20 @@ function partsOf({ user, clientId, ip }: ShapeOf<typeof entity>): client.QuotaPa
   );
 }
 
-function requiredParts(input: ShapeOf<typeof entity>): client.QuotaPart[] {
+/** The parts of an entity. Throws {@link UsageError} when it has none. */
+export function requiredParts(input: ShapeOf<typeof entity>): client.QuotaPart[] {
   const parts = partsOf(input);
   if (parts.length === 0) throw new UsageError("expected a user, a client id or an address");
   return parts;
+}
+
+/** A number; bytes may be written `10MiB`. */
+export function parseLimit(name: string, text: string): number {
+  const value = /^\d+(\.\d+)?$/.test(text) ? Number(text) : parseSize(text);
+  if (value === null) {
+    throw new UsageError(`${name}: invalid limit "${text}"; expected a number such as 1000 or 10MiB`);
+  }
+  return value;
 }
 
 export const listQuotas = operation({

@@ -21,7 +21,11 @@ async function run(options: NodeOptions, context: CliContext): Promise<number> {
     }
     return loaded;
   };
-  return await runBroker(load, context);
+  if (options.apply === undefined) return await runBroker(load, context);
+  // An invalid file is refused before the node starts.
+  const { readClusterFile } = await import("../../admin/cluster_file/cluster_file.ts");
+  const access = { disk: context.platform.disk, env: (name: string) => context.process.env(name) };
+  return await runBroker(load, context, { clusterFile: readClusterFile(options.apply, access) });
 }
 
 export const brokerCommand = defineCommand({
@@ -38,6 +42,7 @@ export const brokerCommand = defineCommand({
       "sluice broker --listen 0.0.0.0:9092 --data-dir /var/lib/sluice \\\n    --set log.retention.ms=7d",
       "A server",
     ],
+    ["sluice broker --apply cluster.yaml", "With the topics and users of a file"],
     ["sluice broker --cores all", "The same on all cores; clients can bootstrap from any of its ports"],
     [
       "sluice broker --listen 127.0.0.1:9094 --data-dir node-2 --join 127.0.0.1:9092",

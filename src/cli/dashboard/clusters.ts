@@ -27,8 +27,8 @@ export async function clustersOf(
   const open = (options: DashboardOptions) =>
     hasLogin ? accessForUsers(options, context) : accessOf(options, context);
   const { options, inUse } = await withClientConfig(given, context);
-  const isNamed = inUse === null &&
-    Boolean(options.bootstrap ?? options.clientConfig ?? context.process.env("SLUICE_BOOTSTRAP"));
+  const isNamed = given.context !== undefined || (inUse === null &&
+    Boolean(options.bootstrap ?? options.clientConfig ?? context.process.env("SLUICE_BOOTSTRAP")));
   const names = isNamed ? [] : contextNames(context).sort();
   const first = inUse?.name ?? names[0];
   const access = await open(

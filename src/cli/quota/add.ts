@@ -1,10 +1,10 @@
 /** `sluice quota add`. */
 
-import { setQuota } from "../../admin/access/quotas.ts";
+import { parseLimit, setQuota } from "../../admin/access/quotas.ts";
 import { defineCommand } from "../command.ts";
 import { connectionFlags, withCluster } from "../connect.ts";
 import { message, pair, someArguments } from "../options.ts";
-import { entityFlags, neededEntity, parseLimit } from "./values.ts";
+import { entityFlags, neededEntity } from "./values.ts";
 
 export const addCommand = defineCommand({
   options: {

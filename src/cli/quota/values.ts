@@ -1,6 +1,5 @@
 /** How quotas are written on the command line. */
 
-import { parseSize } from "../../config/units.ts";
 import { UsageError } from "../../core/errors.ts";
 import type { ValuesOf } from "../command.ts";
 import { message, option, optional, string } from "../options.ts";
@@ -32,13 +31,4 @@ export function neededEntity(options: EntityOptions) {
     throw new UsageError("expected --for, --client-id or --ip");
   }
   return entityOf(options);
-}
-
-/** A number; bytes may be written `10MiB`. */
-export function parseLimit(name: string, text: string): number {
-  const value = /^\d+(\.\d+)?$/.test(text) ? Number(text) : parseSize(text);
-  if (value === null) {
-    throw new UsageError(`${name}: invalid limit "${text}"; expected a number such as 1000 or 10MiB`);
-  }
-  return value;
 }

@@ -43,6 +43,7 @@ function instanceOptionsOf(options: StartOptions): InstanceOptions {
   return {
     bootstrap: bootstrap === undefined ? undefined : parseAddresses(String(bootstrap)),
     timeout: CONNECT_TIMEOUT_MS,
+    context: undefined,
     set: Object.entries(configs).map(([name, value]) => [name, String(value)]),
     ...{ clientConfig: undefined, ca: undefined, cert: undefined, user: undefined, passwordFile: undefined },
     guarantee,

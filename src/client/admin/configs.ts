@@ -126,15 +126,16 @@ export async function alterConfigs(
   cluster: Cluster,
   { type, name }: ConfigResource,
   changes: readonly ConfigChange[],
-  options: { readonly byController?: boolean } = {},
+  options: { readonly byController?: boolean; readonly validateOnly?: boolean } = {},
 ): Promise<Outcome> {
-  const configs = changes.map((change) => ({
-    ...change,
-    configOperation: change.value === null ? DELETE : SET,
+  const configs = changes.map(({ name, value }) => ({
+    name,
+    value,
+    configOperation: value === null ? DELETE : SET,
   }));
   const request = {
     resources: [{ resourceType: type, resourceName: name, configs }],
-    validateOnly: false,
+    validateOnly: options.validateOnly ?? false,
   };
   const response = isOfOneBroker({ type, name }) && options.byController !== true
     ? await cluster.send(Number(name), alterConfigsApi, request)

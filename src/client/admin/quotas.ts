@@ -41,9 +41,10 @@ export async function alterQuota(
   cluster: Cluster,
   entity: readonly QuotaPart[],
   limits: ReadonlyMap<string, number | null>,
+  { validateOnly = false } = {},
 ): Promise<void> {
   const ops = [...limits].map(([key, value]) => ({ key, value: value ?? 0, remove: value === null }));
-  const request = { entries: [{ entity, ops }], validateOnly: false };
+  const request = { entries: [{ entity, ops }], validateOnly };
   const { entries } = await callController(cluster, alterClientQuotas, request);
   mustSucceed("change quota", entries[0]!);
 }

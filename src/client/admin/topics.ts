@@ -73,11 +73,16 @@ export async function deleteTopics(cluster: Cluster, names: readonly string[]): 
 }
 
 /** Gives a topic more partitions, `count` in all. */
-export async function growTopic(cluster: Cluster, name: string, count: number): Promise<Outcome> {
+export async function growTopic(
+  cluster: Cluster,
+  name: string,
+  count: number,
+  { validateOnly = false } = {},
+): Promise<Outcome> {
   const request = {
     topics: [{ name, count, assignments: null }],
     timeoutMs: cluster.options.requestTimeoutMs,
-    validateOnly: false,
+    validateOnly,
   };
   const response = await callController(cluster, createPartitionsApi, request);
   cluster.forget(name);

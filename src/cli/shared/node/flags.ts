@@ -85,6 +85,10 @@ export const brokerFlags = {
     description:
       message`The number of brokers on this machine, such as one per core (default: 1). Each has its own process, port and part of the data. When you lower it, the extra brokers first move their data to the others.`,
   })),
+  apply: optional(option("--apply", string({ metavar: "FILE" }), {
+    description:
+      message`Make topics, users, ACLs and more as a cluster file says, before the broker reports that it is ready. Nothing is deleted.`,
+  })),
   readOnlyFrom: optional(option("--read-only-from", string({ metavar: "URL" }), {
     description:
       message`Serve the remote storage of another running cluster, read-only: s3://BUCKET/PREFIX or file:///FOLDER. Without --data-dir the local data is deleted on exit.`,

@@ -1,5 +1,6 @@
 /** Runs a node, or several on the cores of this machine, until a signal ends it. */
 
+import type { Planner } from "../../../admin/cluster_file/section.ts";
 import type { BrokerConfig } from "../../../config/broker_config.ts";
 import type { LoadedConfig } from "../../../config/load.ts";
 import { debugging } from "../../../core/debugging.ts";
@@ -30,13 +31,15 @@ export interface Run {
   readonly kept: KeptBroker | null;
   /** Throws for a deployed program that this node must not run. */
   readonly checkProgram?: (program: Program) => void;
+  /** The changes of `--apply`. */
+  readonly clusterFile?: Planner;
 }
 
 /** Starts a node with the settings that `load` finds, reports when it is ready, and stops it on a signal. */
 export async function runBroker(
   load: (context: CliContext) => Promise<LoadedConfig>,
   given: CliContext,
-  options: Pick<Run, "checkProgram"> = {},
+  options: Pick<Run, "checkProgram" | "clusterFile"> = {},
 ): Promise<number> {
   const kept = KeptBroker.in(given.process);
   const context = kept === null

@@ -22,6 +22,20 @@ export async function serveNode(config: BrokerConfig, run: Run, context: CliCont
   const neighbours = kept === null ? {} : { neighbours: kept.neighbours };
   const starting = startNode(config, context, { logger, onFailure: failed.reject, ...neighbours });
   const node = await Promise.race([starting, failed.promise, stoppedAtStart(run.stopped, context)]);
+  const apply = async () => {
+    if (run.clusterFile === undefined) return;
+    const { applyAtStart } = await import("../../../node/apply_file.ts");
+    await applyAtStart(run.clusterFile, node, { config, logger });
+  };
+  // Brokers of one machine wait with the file until all of them serve, so that its topics are spread over them.
+  if (kept === null) {
+    await Promise.race([apply(), failed.promise, stoppedAtStart(run.stopped, context)]).catch(
+      async (error) => {
+        await node.stop();
+        throw error;
+      },
+    );
+  } else void kept.applyOnRequest(apply);
   const startupMs = platform.clock.monotonicMs();
   const ready = {
     nodeId: node.id,

@@ -1,12 +1,12 @@
 /** Schemas of a registry, as the schema commands name and read them. */
 
-import { ByteWriter } from "../../../core/bytes.ts";
 import { messageOf, UsageError } from "../../../core/errors.ts";
 import { savedText } from "../../../core/text_file.ts";
 import type { SchemaBody } from "../../../registry/schema_finder.ts";
-import { SCHEMA_TYPES, type SchemaType } from "../../../schemas/schema.ts";
+import { SCHEMA_TYPES, schemaTypeOfFile } from "../../../schemas/schema.ts";
 import type { ValuesOf } from "../../command.ts";
 import type { CliContext } from "../../context.ts";
+import { readAll } from "../../input.ts";
 import {
   argument,
   choice,
@@ -22,7 +22,6 @@ import type { RegistryClient, SchemaEntry } from "./registry_client.ts";
 
 /** Longer input is no schema. */
 const MAX_BYTES = 16 * 1024 * 1024;
-const CHUNK_BYTES = 65_536;
 
 interface Reference {
   readonly name: string;
@@ -81,18 +80,16 @@ export async function bodyOf(
   context: CliContext,
 ): Promise<SchemaBody> {
   const { file, type, references } = options;
-  const saved = savedText(file, file === "-" ? await inputOf(context) : fileOf(file, context));
+  const saved = savedText(
+    file,
+    file === "-" ? await readAll(file, context, MAX_BYTES) : fileOf(file, context),
+  );
   // Only a line feed ends a comment, and some files have none.
   const schema = saved.replace(/\r\n?/g, "\n");
   if (schema.trim() === "") {
     throw new UsageError(`there is no schema in ${file === "-" ? "the input" : file}`);
   }
-  return { schema, schemaType: type ?? typeOf(file), references };
-}
-
-function typeOf(file: string): SchemaType {
-  const name = file.toLowerCase();
-  return name.endsWith(".proto") ? "PROTOBUF" : name.endsWith(".json") ? "JSON" : "AVRO";
+  return { schema, schemaType: type ?? schemaTypeOfFile(file), references };
 }
 
 function fileOf(path: string, { platform }: CliContext): Uint8Array {
@@ -101,15 +98,4 @@ function fileOf(path: string, { platform }: CliContext): Uint8Array {
   } catch (error) {
     throw new UsageError(`the schema cannot be read from ${path}: ${messageOf(error)}`);
   }
-}
-
-/** All of standard input. */
-async function inputOf({ process }: CliContext): Promise<Uint8Array> {
-  const writer = new ByteWriter(CHUNK_BYTES);
-  const chunk = new Uint8Array(CHUNK_BYTES);
-  for (let count = await process.stdin.read(chunk); count > 0; count = await process.stdin.read(chunk)) {
-    writer.writeRaw(chunk.subarray(0, count));
-    if (writer.length > MAX_BYTES) throw new UsageError(`the schema exceeds the limit of ${MAX_BYTES} bytes`);
-  }
-  return writer.toBytes();
 }

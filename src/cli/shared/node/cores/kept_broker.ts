@@ -1,6 +1,8 @@
 /** A broker of several on this machine, as it sees the process that keeps them. */
 
 import type { BrokerConfig } from "../../../../config/broker_config.ts";
+import { messageOf } from "../../../../core/errors.ts";
+import { encodeUtf8 } from "../../../../core/utf8.ts";
 import type { Neighbours } from "../../../../node/http/neighbours.ts";
 import type { LocalRoute } from "../../../../platform/local_routes.ts";
 import type { Address } from "../../../../platform/network.ts";
@@ -16,7 +18,12 @@ export type KeeperWord =
   /** The ways to all brokers of this machine. */
   | { readonly routes: readonly LocalRoute[] }
   /** The broker must leave its cluster permanently. */
-  | "leave";
+  | "leave"
+  /** To the first broker, when all serve: it must apply the cluster file. */
+  | "apply";
+
+/** Printed by a broker on standard output after the cluster file, and followed by the error in JSON, or by null. */
+export const APPLIED = "applied ";
 
 /** Printed by a broker on standard output when it has left the cluster. */
 export const LEFT = "left";
@@ -36,6 +43,7 @@ export class KeptBroker {
   readonly #place: MemberPlace;
   readonly #addresses = new Map<number, Address>();
   readonly #leaving = Promise.withResolvers<void>();
+  readonly #applying = Promise.withResolvers<void>();
 
   /** The role of this process under a keeper; null without one. */
   static in(process: Process): KeptBroker | null {
@@ -61,10 +69,18 @@ export class KeptBroker {
     return withSettings(config, this.#place.settings);
   }
 
+  /** Applies the cluster file if the keeper asks for it, and reports the result. */
+  async applyOnRequest(apply: () => Promise<void>): Promise<void> {
+    await this.#applying.promise;
+    const failure = await apply().then(() => null, messageOf);
+    this.process.stdout.writeNow(encodeUtf8(`${APPLIED}${JSON.stringify(failure)}\n`));
+  }
+
   async #follow(): Promise<void> {
     for await (const line of linesOf(this.process.stdin)) {
       const word = JSON.parse(line) as KeeperWord;
       if (word === "leave") this.#leaving.resolve();
+      else if (word === "apply") this.#applying.resolve();
       else if ("routes" in word) this.routes = word.routes;
       else {
         this.#addresses.clear();

@@ -61,8 +61,10 @@ export class Machine {
   /** Resolves when all brokers serve that can. Throws when the first one cannot. */
   async start(): Promise<void> {
     this.#planRoutes();
-    await this.#add(1).start();
+    const first = this.#add(1);
+    await first.start();
     await this.#grow();
+    if (this.#run.clusterFile !== undefined) await first.apply();
     this.#isStarted = true;
   }
 

@@ -15,7 +15,7 @@ import {
 import { ExitCode } from "../../../context.ts";
 import { CommandError } from "../../../exit.ts";
 import { type Ready, readyIn } from "../ready.ts";
-import { type KeeperWord, LEFT } from "./kept_broker.ts";
+import { APPLIED, type KeeperWord, LEFT } from "./kept_broker.ts";
 import { MEMBER_VARIABLE, type MemberPlace } from "./member_settings.ts";
 
 /** The pauses before a broker that has ended is started again. */
@@ -50,6 +50,8 @@ export class Member {
   #hasLeft = false;
   /** Resolves when it has left its cluster permanently; null unless it was asked to. */
   #left: PromiseWithResolvers<void> | null = null;
+  /** Resolves with the error of the cluster file, or null; null unless it was asked to apply it. */
+  #applied: PromiseWithResolvers<string | null> | null = null;
   /** Settled when it serves the next time. */
   #next = Promise.withResolvers<void>();
 
@@ -97,6 +99,15 @@ export class Member {
     await this.#left.promise;
   }
 
+  /** Asks it to apply the cluster file, also across restarts. Throws `CommandError` when that fails. */
+  async apply(): Promise<void> {
+    this.#applied = Promise.withResolvers();
+    this.say("apply");
+    const failure = await this.#applied.promise;
+    this.#applied = null;
+    if (failure !== null) throw new CommandError(failure);
+  }
+
   /** Sends a message to its process, if there is one. */
   say(word: KeeperWord): void {
     void this.#child?.write(encodeUtf8(`${JSON.stringify(word)}\n`));
@@ -139,12 +150,14 @@ export class Member {
 
   #onLine(line: string): void {
     if (line === LEFT) this.#hasLeft = true;
+    if (line.startsWith(APPLIED)) this.#applied?.resolve(JSON.parse(line.slice(APPLIED.length)));
     const facts = readyIn(line);
     if (facts === null) return;
     this.#isServing = this.#hasServed = true;
     this.#parts.onReady(facts);
     this.#next.resolve();
     if (this.#left !== null) this.say("leave");
+    if (this.#applied !== null) this.say("apply");
   }
 
   #onEnded({ code: exitCode, error, pauseMs }: ChildEnd): "later" | "never" {

@@ -1,0 +1,75 @@
+/**
+ * A cluster as a YAML file. Applying it has three phases: reading checks the file, planning compares it with the
+ * cluster and lets the brokers validate each change, and only then the steps run.
+ */
+
+import { dirname, resolve } from "node:path";
+import { Document, isScalar, visit } from "yaml";
+import { NotServedError } from "../../client/errors.ts";
+import { savedText } from "../../core/text_file.ts";
+import type { Disk } from "../../platform/disk.ts";
+import { aclsSection } from "./acls.ts";
+import { configsSection } from "./configs.ts";
+import { Field } from "./field.ts";
+import { quotasSection } from "./quotas.ts";
+import { schemasSection } from "./schemas.ts";
+import { Variables } from "./secrets.ts";
+import type { Planner, Step, Target } from "./section.ts";
+import { topicsSection } from "./topics.ts";
+import { usersSection } from "./users.ts";
+
+/** In the order of their changes. ACLs and users are last, because they may lock out the one who applies the file. */
+const sections = {
+  configs: configsSection,
+  topics: topicsSection,
+  schemas: schemasSection,
+  quotas: quotasSection,
+  acls: aclsSection,
+  users: usersSection,
+};
+
+export type SectionName = keyof typeof sections;
+export const SECTION_NAMES = Object.keys(sections) as SectionName[];
+
+export interface FileAccess {
+  readonly disk: Pick<Disk, "readFile">;
+  env(name: string): string | undefined;
+  /** The content of the file, where it is not on the disk: bytes, or an object of the same form. */
+  readonly content?: object | undefined;
+}
+
+/** Reads and checks a cluster file, and the files that it names. Throws `UsageError` with the line, and `DiskError`. */
+export function readClusterFile(
+  path: string,
+  { disk, env, content = disk.readFile(path) }: FileAccess,
+): Planner {
+  const root = Field.parse(path, content instanceof Uint8Array ? savedText(path, content) : content);
+  const fields = root.fields(SECTION_NAMES);
+  const sources = { env, readFile: (other: string) => disk.readFile(resolve(dirname(path), other)) };
+  const planners = SECTION_NAMES.flatMap((name) =>
+    fields[name] ? sections[name].read(fields[name], sources) : []
+  );
+  return async (options) => {
+    const steps: Step[][] = [];
+    for (const plan of planners) steps.push(await plan(options));
+    return steps.flat();
+  };
+}
+
+/** The cluster file with these sections of a cluster. Empty sections are left out. */
+export async function exportCluster(target: Target, names: readonly SectionName[]): Promise<string> {
+  const variables = new Variables();
+  const content = new Map<string, unknown>();
+  for (const name of SECTION_NAMES.filter((one) => names.includes(one))) {
+    try {
+      const section = await sections[name].export(target, variables);
+      if (("size" in section ? section.size : section.length) > 0) content.set(name, section);
+    } catch (error) {
+      if (!(error instanceof NotServedError)) throw error;
+      target.note(`${name} are not exported: ${error.message}`);
+    }
+  }
+  const document = new Document(content, { aliasDuplicateObjects: false });
+  visit(document, { Seq: (_, list) => void (list.flow = list.items.every(isScalar)) });
+  return document.toString({ lineWidth: 0, flowCollectionPadding: false });
+}

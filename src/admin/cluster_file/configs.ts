@@ -1,0 +1,137 @@
+/** Configs in a cluster file: those of a topic, and the section `configs` for all brokers. */
+
+import {
+  alterConfigs,
+  type ConfigChange,
+  type ConfigEntry,
+  type ConfigResource,
+  describeConfigs,
+  ResourceType,
+} from "../../client/admin/configs.ts";
+import type { Cluster } from "../../client/cluster.ts";
+import { mustSucceed } from "../../client/errors.ts";
+import { misspelling, plainValue } from "../../config/human_values.ts";
+import { baseName } from "../../config/listener_prefix.ts";
+import { brokerTable, definitionIn, type Table } from "../../config/table.ts";
+import { setConfigs } from "../configs.ts";
+import type { Field } from "./field.ts";
+import { Secret, type Sources, type Variables } from "./secrets.ts";
+import { type PlanOptions, type Section, step } from "./section.ts";
+
+/** A change of a config with its description for the plan. */
+export interface PlannedConfig extends ConfigChange {
+  readonly detail: string;
+}
+
+/** The throttles of running partition moves, which the tools set and remove. */
+const THROTTLE = /^(leader|follower)\.replication\.throttled\./;
+const ALL_BROKERS: ConfigResource = { type: ResourceType.BROKER, name: "" };
+/** The controller sets it for all brokers and refuses to remove it (KIP-966). */
+const ALWAYS_SET = "min.insync.replicas";
+
+/** The configs that are set on a topic, or for all brokers. */
+export async function ownConfigs(cluster: Cluster, resource: ConfigResource): Promise<ConfigEntry[]> {
+  const source = resource.type === ResourceType.TOPIC ? "topic" : "cluster";
+  return (await describeConfigs(cluster, resource)).filter((one) => one.source === source);
+}
+
+/** Throws `BrokerError` when the brokers would refuse the changes. */
+export async function validateConfigs(
+  cluster: Cluster,
+  resource: ConfigResource,
+  changes: readonly ConfigChange[],
+): Promise<void> {
+  mustSucceed("set configs", await alterConfigs(cluster, resource, changes, { validateOnly: true }));
+}
+
+export function configsByName(changes: readonly ConfigChange[]): Record<string, string | null> {
+  return Object.fromEntries(changes.map(({ name, value }) => [name, value]));
+}
+
+/** The configs as an export has them: numbers and booleans without quotes, and a variable for each secret. */
+export function exportedConfigs(entries: readonly ConfigEntry[], variables: Variables): Map<string, unknown> {
+  const valueOf = ({ name, value, isSensitive }: ConfigEntry) => {
+    if (isSensitive || value === null) return variables.for(name);
+    if (/^(0|-?[1-9]\d*)$/.test(value)) return BigInt(value);
+    return value === "true" || (value !== "false" && value);
+  };
+  return new Map(entries.filter(({ name }) => !THROTTLE.test(name)).map((one) => [one.name, valueOf(one)]));
+}
+
+/** The configs that a file wants for one resource. */
+export class WantedConfigs {
+  readonly #table: Table;
+  /** Null resets a config to its default. */
+  readonly #values = new Map<string, { readonly field: Field; readonly value: string | Secret | null }>();
+
+  constructor(configs: Field | undefined, table: Table, sources: Sources) {
+    this.#table = table;
+    for (const [name, field] of configs?.entries() ?? []) {
+      const near = misspelling(name, table);
+      if (near !== null) throw field.invalid(`unknown config; did you mean ${near}?`);
+      const isSecret = field.isMap || definitionIn(table, baseName(name))?.type === "password";
+      const text = () => field.oneOrMore().map((one) => one.text()).join();
+      this.#values.set(name, {
+        field,
+        value: field.isNull ? null : isSecret ? new Secret(field, sources) : text(),
+      });
+    }
+  }
+
+  /** The changes for a resource that has these configs of its own. */
+  changesOf(own: readonly ConfigEntry[], options: PlanOptions): PlannedConfig[] {
+    const names = new Set(this.#values.keys());
+    for (const { name, source } of options.prune ? own : []) {
+      if (!THROTTLE.test(name) && !(source === "cluster" && name === ALWAYS_SET)) names.add(name);
+    }
+    return [...names].flatMap((name) =>
+      this.#changeOf(name, own.find((one) => one.name === name), options) ?? []
+    );
+  }
+
+  #changeOf(name: string, now: ConfigEntry | undefined, options: PlanOptions): PlannedConfig | null {
+    const { field, value = null } = this.#values.get(name) ?? {};
+    const before = now === undefined ? "default" : now.value ?? "secret";
+    if (value === null) {
+      return now === undefined ? null : { name, value, detail: `${name}: ${before} -> default` };
+    }
+    if (value instanceof Secret) {
+      const stays = now !== undefined &&
+        (now.value === null ? !value.overwrites(options) : now.value === value.need());
+      return stays ? null : { name, value: value.need(), detail: `${name}: new secret` };
+    }
+    // An older broker may have a value that the table refuses.
+    if (value === now?.value) return null;
+    const definition = definitionIn(this.#table, baseName(name));
+    const plain = definition === undefined ? value : field!.parsed(() => plainValue(name, definition, value));
+    if (plain === now?.value) return null;
+    return {
+      name,
+      value: plain,
+      detail: now === undefined ? `${name}: ${plain}` : `${name}: ${before} -> ${plain}`,
+    };
+  }
+}
+
+export const configsSection: Section = {
+  read(section, sources) {
+    const wanted = new WantedConfigs(section, brokerTable, sources);
+    return async (options) => {
+      const { cluster } = options;
+      const changes = wanted.changesOf(await section.requested(ownConfigs(cluster, ALL_BROKERS)), options);
+      if (changes.length === 0) return [];
+      await section.requested(validateConfigs(cluster, ALL_BROKERS, changes));
+      return [step(
+        {
+          action: "change",
+          kind: "config",
+          name: "all brokers",
+          details: changes.map(({ detail }) => detail),
+        },
+        () => setConfigs(cluster, ALL_BROKERS, configsByName(changes)),
+      )];
+    };
+  },
+  export: async ({ cluster }, variables) =>
+    exportedConfigs(await ownConfigs(cluster, ALL_BROKERS), variables),
+};

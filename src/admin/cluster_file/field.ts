@@ -1,0 +1,171 @@
+/** The values of a cluster file with their lines, so that each error names its place. */
+
+import { type Document, isAlias, isMap, isNode, isScalar, isSeq, LineCounter, parseDocument } from "yaml";
+import { nearest } from "../../config/suggest.ts";
+import { UsageError } from "../../core/errors.ts";
+import { OperationError } from "../operation.ts";
+import { InvalidValue, type Schema } from "../schema.ts";
+
+interface Source {
+  readonly name: string;
+  readonly document: Document;
+  /** Null when the text was generated from an object. */
+  readonly lines: LineCounter | null;
+}
+
+/** How many maps may be merged into each other with `<<`. */
+const MAX_MERGES = 16;
+/** The errors that are refusals of the cluster or of its registry. */
+const REFUSALS = ["BrokerError", "OperationError", "RegistryError", "CommandError"];
+
+/** A value in the file. Errors about its shape never quote it, because it may be a password. */
+export class Field {
+  readonly #source: Source;
+  readonly #node: unknown;
+  readonly #path: string;
+  readonly #offset: number;
+
+  private constructor(source: Source, node: unknown, path: string, offset: number) {
+    this.#source = source;
+    this.#node = isAlias(node) ? node.resolve(source.document) : node;
+    this.#path = path;
+    this.#offset = offset;
+    if (isAlias(node) && this.#node === undefined) {
+      throw this.invalid("unknown alias; put text that begins with * in quotes");
+    }
+  }
+
+  /** The root of YAML or JSON text, or of an object. Throws {@link UsageError}. */
+  static parse(name: string, content: string | object): Field {
+    const lines = new LineCounter();
+    // A carriage return alone ends a line, and the YAML parser does not know that.
+    const text = typeof content === "string" ? content.replace(/\r\n?/g, "\n") : JSON.stringify(content);
+    // The parser's own check of the keys compares each with all others.
+    const document = parseDocument(text, { lineCounter: lines, prettyErrors: false, uniqueKeys: false });
+    const source = { name, document, lines: typeof content === "string" ? lines : null };
+    const [problem] = [...document.errors, ...document.warnings];
+    if (problem === undefined) return new Field(source, document.contents, "", 0);
+    // After a colon or a quote, the parser's messages repeat the text.
+    const reason = problem.message.split(/: |"|;/)[0]!.trim();
+    throw new Field(source, null, "", problem.pos[0]).invalid(`invalid YAML: ${reason}`);
+  }
+
+  /** Such as `cluster.yaml:3: topics.orders.partitions`. */
+  get place(): string {
+    const { name, lines } = this.#source;
+    const file = lines === null ? name : `${name}:${Math.max(1, lines.linePos(this.#offset).line)}`;
+    return this.#path === "" ? file : `${file}: ${this.#path}`;
+  }
+
+  get isNull(): boolean {
+    return isScalar(this.#node) ? this.#node.value === null : this.#node === null;
+  }
+
+  get isMap(): boolean {
+    return isMap(this.#node);
+  }
+
+  /** The error for a value that is wrong for every cluster. */
+  invalid(reason: string): UsageError {
+    return new UsageError(`${this.place}: ${reason}`);
+  }
+
+  /** The error for a value that this cluster cannot get. */
+  impossible(reason: string): OperationError {
+    return new OperationError("conflict", `${this.place}: ${reason}`);
+  }
+
+  /** The result of `parse`, whose errors get this place. */
+  parsed<T>(parse: () => T): T {
+    try {
+      return parse();
+    } catch (error) {
+      throw error instanceof UsageError || error instanceof InvalidValue
+        ? this.invalid(error.message)
+        : error;
+    }
+  }
+
+  /** The result of a request, whose refusal gets this place and becomes the `cause`. */
+  async requested<T>(request: Promise<T>): Promise<T> {
+    try {
+      return await request;
+    } catch (cause) {
+      if (!(cause instanceof Error && REFUSALS.includes(cause.name))) throw cause;
+      throw Object.assign(this.impossible(cause.message), { cause });
+    }
+  }
+
+  /** A single value as it is written, so that `007` and numbers of 64 bits keep their digits. */
+  text(): string {
+    if (!isScalar(this.#node) || this.isNull) throw this.invalid("expected a single value");
+    return this.#node.source ?? String(this.#node.value);
+  }
+
+  /** A single value by the schema of an operation's input. */
+  read<T>(schema: Schema<T>): T {
+    const text = this.text();
+    return this.parsed(() => schema.parse!(text));
+  }
+
+  /** The elements of a list. */
+  list(): Field[] {
+    if (this.isNull) return [];
+    if (!isSeq(this.#node)) throw this.invalid("expected a list");
+    return this.#node.items.map((item, index) => this.#child(item, `${this.#path}[${index}]`, item));
+  }
+
+  /** The elements of a list, or a single value as a list of one. */
+  oneOrMore(): Field[] {
+    const all = isSeq(this.#node) ? this.list() : [this];
+    if (all.length === 0) throw this.invalid("expected at least one value");
+    return all;
+  }
+
+  /** The values of a map by their names. */
+  entries(merges = 0): Map<string, Field> {
+    const found = new Map<string, Field>();
+    if (this.isNull) return found;
+    if (!isMap(this.#node)) throw this.invalid("expected a map of names and values");
+    for (const { key, value } of this.#node.items) {
+      const place = this.#child(key, this.#path, key);
+      // Such a key may be the part of a password after a comma.
+      if (!isScalar(key) || value === null) {
+        throw place.invalid('expected "name: value"; put text with commas or colons in quotes');
+      }
+      const name = key.source ?? String(key.value);
+      const field = this.#child(value, this.#path === "" ? name : `${this.#path}.${name}`, key);
+      if (found.has(name)) throw field.invalid("duplicate key");
+      found.set(name, field);
+    }
+    const merged = found.get("<<");
+    if (merged === undefined) return found;
+    if (merges === MAX_MERGES) {
+      throw merged.invalid(`more than ${MAX_MERGES} maps are merged into each other`);
+    }
+    found.delete("<<");
+    return new Map([...merged.entries(merges + 1), ...found]);
+  }
+
+  /** The values of a map with these keys and no others. */
+  fields<const Key extends string>(keys: readonly Key[]): Partial<Record<Key, Field>> {
+    const entries = this.entries();
+    for (const [name, field] of entries) {
+      if (keys.includes(name as Key)) continue;
+      const near = nearest(name, keys);
+      throw field.invalid(
+        `unknown key; ${near === null ? `expected ${keys.join(", ")}` : `did you mean ${near}?`}`,
+      );
+    }
+    return Object.fromEntries(entries) as Partial<Record<Key, Field>>;
+  }
+
+  /** Throws for a required key that this map does not have. */
+  missing(key: string): never {
+    throw this.invalid(`missing key "${key}"`);
+  }
+
+  #child(node: unknown, path: string, at: unknown): Field {
+    return new Field(this.#source, node, path, (isNode(at) ? at.range?.[0] : undefined) ?? this.#offset);
+  }
+}

@@ -1,0 +1,85 @@
+/** The section `quotas` of a cluster file: a list with the fields of the operation `setQuota`. */
+
+import { alterQuota } from "../../client/admin/quotas.ts";
+import { compareTexts } from "../../core/lists.ts";
+import { limitProblem } from "../../security/quota/entities.ts";
+import { listQuotas, parseLimit, requiredParts, setQuota } from "../access/quotas.ts";
+import type { Field } from "./field.ts";
+import { type Section, type Step, step } from "./section.ts";
+
+const PARTS = ["user", "clientId", "ip"] as const;
+
+type Entity = Partial<Record<(typeof PARTS)[number], string>>;
+type Limits = Readonly<Record<string, number>>;
+
+/** The parts that are given, in one order. */
+function entityOf(nameOf: (part: (typeof PARTS)[number]) => string | null | undefined): Entity {
+  return Object.fromEntries(
+    PARTS.map((part) => [part, nameOf(part) ?? null]).filter(([, name]) => name !== null),
+  );
+}
+
+function readQuota(field: Field) {
+  const fields = field.fields([...PARTS, "limits"]);
+  const entity = entityOf((part) => fields[part]?.read(setQuota.input[part]));
+  const parts = field.parsed(() => requiredParts(entity));
+  const limits = [...(fields.limits ?? field.missing("limits")).entries()].map(([name, limit]) => {
+    const text = limit.text();
+    const value = limit.parsed(() => parseLimit(name, text));
+    const problem = limitProblem(parts, name, value);
+    if (problem !== null) throw limit.invalid(problem);
+    return [name, value] as const;
+  });
+  return { field, entity, limits: Object.fromEntries(limits) };
+}
+
+/** The limits that differ; null removes one. */
+function differences(now: Limits, wanted: Limits, prune: boolean): Map<string, number | null> {
+  const names = Object.keys(prune ? { ...wanted, ...now } : wanted);
+  return new Map(
+    names.filter((name) => now[name] !== wanted[name]).map((name) => [name, wanted[name] ?? null]),
+  );
+}
+
+async function allQuotas(cluster: Parameters<typeof listQuotas.run>[0]) {
+  const { quotas } = await listQuotas.run(cluster, {});
+  const all = quotas.map((one) => ({ entity: entityOf((part) => one[part]), limits: one.limits }));
+  return new Map(all.map((one) => [JSON.stringify(one.entity), one]));
+}
+
+export const quotasSection: Section = {
+  read(section) {
+    const wanted = new Map<string, ReturnType<typeof readQuota>>();
+    for (const quota of section.list().map(readQuota)) {
+      const key = JSON.stringify(quota.entity);
+      if (wanted.has(key)) throw quota.field.invalid("duplicate quota; put all its limits in one entry");
+      wanted.set(key, quota);
+    }
+    return async ({ cluster, prune }) => {
+      const existing = await section.requested(allQuotas(cluster));
+      const steps: Step[] = [];
+      for (const [key, { entity }] of new Map([...wanted, ...existing])) {
+        const [now, quota] = [existing.get(key)?.limits, wanted.get(key)];
+        const limits = differences(now ?? {}, quota?.limits ?? {}, prune);
+        if (limits.size === 0) continue;
+        const parts = requiredParts(entity);
+        await (quota?.field ?? section).requested(alterQuota(cluster, parts, limits, { validateOnly: true }));
+        const details = [...limits].map(([name, value]) =>
+          `${name}: ${now?.[name] === undefined ? "" : `${now[name]} -> `}${value ?? "none"}`
+        );
+        const action = now === undefined ? "create" : quota === undefined ? "delete" : "change";
+        const name = Object.entries(entity).map((part) => part.join("=")).join();
+        steps.push(step({ action, kind: "quota", name, details }, () => alterQuota(cluster, parts, limits)));
+      }
+      return steps;
+    };
+  },
+  async export({ cluster }) {
+    return [...await allQuotas(cluster)].sort(([a], [b]) => compareTexts(a, b)).map((
+      [, { entity, limits }],
+    ) => ({
+      ...entity,
+      limits: new Map(Object.entries(limits).sort(([a], [b]) => compareTexts(a, b))),
+    }));
+  },
+};

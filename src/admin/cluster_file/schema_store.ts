@@ -1,0 +1,83 @@
+/** A schema registry as a cluster file uses it, and a copy in memory on which a plan tries its changes. */
+
+import { silentLogger } from "../../core/logger.ts";
+import { deleteSubject } from "../../registry/delete.ts";
+import type { ParsedSchemas } from "../../registry/parsed.ts";
+import type { RegistryConfig, StoredSchema } from "../../registry/records.ts";
+import { register } from "../../registry/register.ts";
+import type { Basis, Decide, Registry } from "../../registry/registry.ts";
+import { plainSchema } from "../../registry/sent.ts";
+import { changeConfig, configOf, removeConfig } from "../../registry/settings.ts";
+import { RegistryState } from "../../registry/state.ts";
+
+export type NewVersion = Pick<StoredSchema, "subject" | "schemaType" | "schema" | "references">;
+
+/** The subject null stands for the whole registry. */
+export interface SchemaStore {
+  readonly parser: ParsedSchemas;
+  /** The versions of all subjects that are not deleted. */
+  versions(): Promise<readonly StoredSchema[]>;
+  /** The settings of the subject itself; null when it has none. */
+  config(subject: string | null): Promise<RegistryConfig | null>;
+  /** Null removes the settings of a subject, so that those of the registry apply. */
+  setLevel(subject: string | null, level: string | null): Promise<unknown>;
+  register(version: NewVersion): Promise<unknown>;
+  /** Deletes a subject softly, so that its records stay readable. */
+  remove(subject: string): Promise<unknown>;
+}
+
+/** The store of a registry in this process. */
+export function storeOf(registry: Pick<Registry, "known" | "newest" | "change">): SchemaStore {
+  return {
+    parser: registry.known.schemas,
+    async versions() {
+      const { state } = await registry.newest();
+      return state.subjects("without").flatMap((subject) => state.versions(subject, "without"));
+    },
+    config: (subject) => Promise.resolve(configOf(subject, registry.known, false)),
+    setLevel: (subject, compatibilityLevel) =>
+      registry.change((basis) =>
+        compatibilityLevel === null
+          ? removeConfig(subject, basis)
+          : changeConfig(subject, { compatibilityLevel }, basis)
+      ),
+    register: (version) =>
+      registry.change((basis) =>
+        register({ ...plainSchema(version), references: version.references }, basis)
+      ),
+    remove: (subject) => registry.change((basis) => deleteSubject(subject, basis, false)),
+  };
+}
+
+/** A registry in memory that has these versions and settings. `state` shows the effect of changes to `store`. */
+export function trialRegistry(
+  parser: ParsedSchemas,
+  versions: readonly StoredSchema[],
+  configs: ReadonlyMap<string | null, RegistryConfig | null>,
+): { readonly state: RegistryState; readonly store: SchemaStore } {
+  const state = new RegistryState();
+  for (const one of versions) {
+    // A file has no metadata and rules, so versions are compared without them.
+    const value = { ...one, metadata: null, ruleSet: null };
+    state.apply({ type: "SCHEMA", subject: one.subject, version: one.version, value });
+  }
+  for (const [subject, config] of configs) {
+    const kept = Object.entries(config ?? {}).filter(([name]) => /^(compatibility|normalize)/.test(name));
+    state.apply({ type: "CONFIG", subject, value: config && Object.fromEntries(kept) });
+  }
+  const defaultLevel = configs.get(null)?.compatibilityLevel ?? "BACKWARD";
+  const known: Basis = {
+    state,
+    schemas: parser,
+    logger: silentLogger,
+    defaultLevel,
+    isStrict: false,
+    maxBytes: Infinity,
+  };
+  const change = async <T>(decide: Decide<T>) => {
+    const { records, result } = await decide(known);
+    for (const record of records) state.apply(record);
+    return result;
+  };
+  return { state, store: storeOf({ known, newest: () => Promise.resolve(known), change }) };
+}

@@ -1,0 +1,215 @@
+/**
+ * The section `schemas` of a cluster file. A plan makes each change on a copy of the registry first, which finds
+ * existing versions, invalid schemas and incompatible ones by the registry's own rules.
+ */
+
+import { COMPATIBILITY_LEVELS } from "../../config/table/schema_registry.ts";
+import { compareTexts } from "../../core/lists.ts";
+import type { RegistryConfig, SchemaReference, StoredSchema } from "../../registry/records.ts";
+import {
+  contextOf,
+  isValidSubject,
+  parseSubject,
+  subjectSeenFrom,
+  subjectText,
+} from "../../registry/subjects.ts";
+import { SCHEMA_TYPES, schemaTypeOfFile } from "../../schemas/schema.ts";
+import { integer, oneOf } from "../schema.ts";
+import type { Field } from "./field.ts";
+import { type NewVersion, type SchemaStore, trialRegistry } from "./schema_store.ts";
+import { fileText, type Sources } from "./secrets.ts";
+import { type Change, forEach, type Section, type Step, step, type Target } from "./section.ts";
+
+/** The name in a file for the whole registry. */
+const ALL = "*";
+/** The version of a reference that means the latest one. */
+const LATEST = -1;
+const VERSION_KEYS = ["file", "schema", "type", "references"] as const;
+
+interface WantedSubject {
+  readonly field: Field;
+  readonly level: string | undefined;
+  readonly versions: readonly (NewVersion & { readonly field: Field })[];
+}
+
+function choiceOf<const T extends string>(field: Field | undefined, choices: readonly T[]): T | undefined {
+  const text = field?.text().toUpperCase();
+  return field?.parsed(() => oneOf(choices).read(text));
+}
+
+function readReference(field: Field): SchemaReference {
+  const { name, subject, version } = field.fields(["name", "subject", "version"]);
+  return {
+    name: (name ?? field.missing("name")).text(),
+    subject: (subject ?? field.missing("subject")).text(),
+    version: version?.read(integer({ minimum: 1 })) ?? LATEST,
+  };
+}
+
+function readVersion(
+  { file, schema, type, references }: Partial<Record<(typeof VERSION_KEYS)[number], Field>>,
+  { subject, field, sources }: { readonly subject: string; readonly field: Field; readonly sources: Sources },
+): WantedSubject["versions"][number] {
+  if ((file === undefined) === (schema === undefined)) throw field.invalid("expected either file or schema");
+  if (schema?.isMap) throw schema.invalid('expected the schema as text; put it in quotes, or after "|"');
+  const text = file === undefined ? schema!.text() : fileText(file, sources);
+  if (text.trim() === "") throw field.invalid("the schema is empty");
+  const schemaType = choiceOf(type, SCHEMA_TYPES) ?? schemaTypeOfFile(file?.text() ?? "");
+  return {
+    field,
+    subject,
+    schemaType,
+    schema: text,
+    references: references?.list().map(readReference) ?? [],
+  };
+}
+
+function readSubject(subject: string, field: Field, sources: Sources): WantedSubject {
+  if (!isValidSubject(subject)) throw field.invalid("invalid subject name");
+  const { compatibility, versions, ...single } = field.fields(["compatibility", "versions", ...VERSION_KEYS]);
+  const isSingle = Object.keys(single).length > 0;
+  if (subject === ALL) field.fields(["compatibility"]);
+  if (isSingle && versions !== undefined) throw field.invalid("expected either versions or a single schema");
+  return {
+    field,
+    level: choiceOf(compatibility, COMPATIBILITY_LEVELS),
+    versions: isSingle
+      ? [readVersion(single, { subject, field, sources })]
+      : versions?.list().map((one) =>
+        readVersion(one.fields(VERSION_KEYS), { subject, field: one, sources })
+      ) ?? [],
+  };
+}
+
+/** The versions of a registry, and the settings of its subjects and of `more`. */
+async function contentOf(store: SchemaStore, more: Iterable<string> = []) {
+  const versions = (await store.versions()).toSorted((a, b) =>
+    compareTexts(a.subject, b.subject) || a.version - b.version
+  );
+  const subjects = new Set([null, ...versions.map(({ subject }) => subject), ...more]);
+  const configs = new Map<string | null, RegistryConfig | null>(
+    await forEach(subjects, async (subject) => [subject, await store.config(subject)] as const),
+  );
+  return { versions, configs };
+}
+
+/** Collects the steps that change something in the copy of a registry. */
+class SchemaPlan {
+  readonly steps: Step[] = [];
+  readonly #store: SchemaStore;
+  readonly #trial: ReturnType<typeof trialRegistry>;
+  /** The versions of each subject that were not tried yet. */
+  readonly #waiting: ReadonlyMap<string, WantedSubject["versions"][number][]>;
+  readonly #existing: ReadonlySet<string>;
+
+  constructor(
+    store: SchemaStore,
+    trial: ReturnType<typeof trialRegistry>,
+    wanted: ReadonlyMap<string, WantedSubject>,
+  ) {
+    this.#store = store;
+    this.#trial = trial;
+    this.#waiting = new Map([...wanted].map(([subject, { versions }]) => [subject, [...versions]]));
+    this.#existing = new Set(trial.state.subjects("without"));
+  }
+
+  async setLevel(name: string, level: string): Promise<void> {
+    const subject = name === ALL ? null : name;
+    const before = (await this.#trial.store.config(subject))?.compatibilityLevel;
+    if (before === level) return;
+    await this.#trial.store.setLevel(subject, level);
+    const detail = `compatibility: ${before === undefined ? "" : `${before} -> `}${level}`;
+    this.#add({ action: "change", name, details: [detail] }, (store) => store.setLevel(subject, level));
+  }
+
+  /** Registers the versions of a subject in their order, each after those that it refers to. */
+  async register(subject: string, upTo = LATEST): Promise<void> {
+    const { state, store } = this.#trial;
+    const waiting = this.#waiting.get(subject) ?? [];
+    while (waiting.length > 0 && (upTo === LATEST || state.version(subject, upTo) === undefined)) {
+      const { field, ...version } = waiting.shift()!;
+      for (const one of version.references) {
+        await this.register(subjectSeenFrom(contextOf(subject), one.subject), one.version);
+      }
+      const count = state.versions(subject).length;
+      const level = state.config(subject)?.compatibilityLevel ?? null;
+      // The versions of a new subject are its history, which may be from a time with another level.
+      const isHistory = count > 0 && !this.#existing.has(subject);
+      const run = async (store: SchemaStore) => {
+        if (!isHistory) return await store.register(version);
+        await store.setLevel(subject, "NONE");
+        return await store.register(version).finally(() => store.setLevel(subject, level));
+      };
+      await field.requested(run(store));
+      if (state.versions(subject).length === count) continue;
+      const details = [`new ${version.schemaType} version`];
+      this.#add({ action: count === 0 ? "create" : "change", name: subject, details }, run);
+    }
+  }
+
+  /** Deletes subjects, each after those that refer to it. */
+  async remove(subjects: ReadonlySet<string>): Promise<void> {
+    const { state, store } = this.#trial;
+    const left = new Set(subjects);
+    const remove = async (subject: string) => {
+      if (!left.delete(subject)) return;
+      for (const { version } of state.versions(subject)) {
+        for (const one of state.referrers(subject, version)) await remove(one.subject);
+      }
+      await store.remove(subject);
+      this.#add({ action: "delete", name: subject, details: [] }, (store) => store.remove(subject));
+    };
+    for (const subject of subjects) await remove(subject);
+  }
+
+  #add(change: Omit<Change, "kind">, run: (store: SchemaStore) => Promise<unknown>): void {
+    this.steps.push(step({ ...change, kind: "schema" }, () => run(this.#store)));
+  }
+}
+
+function exportedVersions(versions: readonly StoredSchema[], { note }: Target): unknown[] {
+  const { subject } = versions[0]!;
+  if (versions.at(-1)!.version !== versions.length) {
+    note(`subject "${subject}" has deleted versions; in a new registry its versions get other numbers`);
+  }
+  if (versions.some(({ metadata, ruleSet }) => metadata !== null || ruleSet !== null)) {
+    note(`the metadata and rules of subject "${subject}" are not exported; "sluice schema export" has them`);
+  }
+  return versions.map(({ schemaType, schema, references }) => ({
+    type: schemaType,
+    schema,
+    ...references.length > 0 &&
+      { references: references.map(({ name, subject, version }) => ({ name, subject, version })) },
+  }));
+}
+
+export const schemasSection: Section = {
+  read(section, sources) {
+    const wanted = new Map([...section.entries()].map(([name, field]) => {
+      const subject = subjectText(parseSubject(name));
+      return [subject, readSubject(subject, field, sources)];
+    }));
+    return async ({ schemas, prune }) => {
+      if (wanted.size === 0 && !prune) return [];
+      const store = await section.requested(schemas());
+      const named = [...wanted.keys()].filter((name) => name !== ALL);
+      const { versions, configs } = await section.requested(contentOf(store, named));
+      const plan = new SchemaPlan(store, trialRegistry(store.parser, versions, configs), wanted);
+      for (const [name, { level }] of wanted) if (level !== undefined) await plan.setLevel(name, level);
+      for (const subject of named) await plan.register(subject);
+      const others = versions.map(({ subject }) => subject).filter((one) => prune && !wanted.has(one));
+      await section.requested(plan.remove(new Set(others)));
+      return plan.steps;
+    };
+  },
+  async export(target) {
+    const { versions, configs } = await contentOf(await target.schemas());
+    const exported = new Map<string, unknown>();
+    const levelOf = (subject: string | null) => configs.get(subject)?.compatibilityLevel;
+    if (levelOf(null) !== "BACKWARD") exported.set(ALL, { compatibility: levelOf(null) });
+    for (const [subject, all] of Map.groupBy(versions, (one) => one.subject)) {
+      exported.set(subject, { compatibility: levelOf(subject), versions: exportedVersions(all, target) });
+    }
+    return exported;
+  },
+};

@@ -1,0 +1,76 @@
+/** Secrets in a cluster file: text, `{ env: NAME }` or `{ file: PATH }`. */
+
+import { messageOf } from "../../core/errors.ts";
+import { savedText } from "../../core/text_file.ts";
+import type { Field } from "./field.ts";
+import type { PlanOptions } from "./section.ts";
+
+/** The environment and the files that a cluster file refers to. */
+export interface Sources {
+  env(name: string): string | undefined;
+  /** Reads a file whose path is relative to the cluster file. */
+  readFile(path: string): Uint8Array;
+}
+
+/** The text of the file that a field names, with LF line ends. */
+export function fileText(field: Field, sources: Sources): string {
+  const path = field.text();
+  try {
+    return savedText(path, sources.readFile(path)).replace(/\r\n?/g, "\n");
+  } catch (error) {
+    throw field.invalid(messageOf(error));
+  }
+}
+
+export class Secret {
+  readonly #field: Field;
+  /** Null when its variable is not set, which is an error only when the value is needed. */
+  readonly value: string | null;
+  readonly #variable: string | undefined;
+
+  constructor(field: Field, sources: Sources) {
+    this.#field = field;
+    if (!field.isMap) {
+      this.value = field.text();
+      if (/^\$\{.*\}$/.test(this.value)) throw field.invalid("variables are written as { env: NAME }");
+    } else {
+      const { env, file } = field.fields(["env", "file"]);
+      if ((env === undefined) === (file === undefined)) throw field.invalid("expected either env or file");
+      this.#variable = env?.text();
+      this.value = file === undefined
+        ? sources.env(this.#variable!) || null
+        : fileText(file, sources).replace(/\n+$/, "");
+    }
+    if (this.value === "") throw field.invalid("the secret is empty");
+  }
+
+  /** The value. Throws `UsageError` when its variable is not set. */
+  need(): string {
+    if (this.value !== null) return this.value;
+    throw this.#field.invalid(`the environment variable ${this.#variable} is not set`);
+  }
+
+  /** Whether to overwrite an existing secret that cannot be compared. Otherwise the user hears that it stays. */
+  overwrites({ resetSecrets, note }: PlanOptions): boolean {
+    if (resetSecrets) return true;
+    const reason = this.value === null
+      ? `${this.#variable} is not set`
+      : 'it cannot be compared; "sluice apply --reset-secrets" sets it';
+    note(`${this.#field.place}: the existing secret stays, because ${reason}`);
+    return false;
+  }
+}
+
+/** Names the environment variables that stand for secrets in an export. */
+export class Variables {
+  readonly #used = new Set<string>();
+
+  /** A reference to a variable that no other secret has. */
+  for(name: string): { readonly env: string } {
+    const plain = name.toUpperCase().replace(/[^A-Z0-9]/g, "_");
+    let env = plain;
+    for (let number = 2; this.#used.has(env); number++) env = `${plain}_${number}`;
+    this.#used.add(env);
+    return { env };
+  }
+}

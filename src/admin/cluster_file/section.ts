@@ -1,0 +1,69 @@
+/** The interface of the sections of a cluster file, such as `topics`: each is read, compared and exported. */
+
+import type { Cluster } from "../../client/cluster.ts";
+import type { Field } from "./field.ts";
+import type { SchemaStore } from "./schema_store.ts";
+import type { Sources, Variables } from "./secrets.ts";
+
+/** One difference between a file and a cluster. It never contains a secret. */
+export interface Change {
+  readonly action: "create" | "change" | "delete";
+  readonly kind: "config" | "topic" | "user" | "acl" | "quota" | "schema";
+  readonly name: string;
+  readonly details: readonly string[];
+}
+
+/** Changes that are made together. */
+export interface Step {
+  readonly changes: readonly Change[];
+  run(): Promise<unknown>;
+}
+
+/** The cluster that a file is applied to, or exported from. */
+export interface Target {
+  readonly cluster: Cluster;
+  /** Opens its schema registry; only called when there are schemas. */
+  schemas(): Promise<SchemaStore>;
+  /** Tells the user about something that was not compared or not exported. */
+  note(text: string): void;
+}
+
+export interface PlanOptions extends Target {
+  /** Whether to delete what the sections of the file do not name. */
+  readonly prune: boolean;
+  /** Whether to set the secrets that cannot be compared. */
+  readonly resetSecrets: boolean;
+  /** Whether an existing user has a password; null when that cannot be checked. */
+  hasPassword(user: string, password: string, mechanism: string): Promise<boolean | null>;
+}
+
+/** Compares a section with the cluster and validates the changes, without making them. */
+export type Planner = (options: PlanOptions) => Promise<Step[]>;
+
+export interface Section {
+  /** Throws `UsageError` for an invalid section. */
+  read(section: Field, sources: Sources): Planner;
+  /** The content of the section for a cluster. */
+  export(target: Target, variables: Variables): Promise<ReadonlyMap<string, unknown> | readonly unknown[]>;
+}
+
+/** A step with a single change. */
+export function step(change: Change, run: Step["run"]): Step {
+  return { changes: [change], run };
+}
+
+/** How many requests are sent without waiting for their responses. */
+const AT_ONCE = 100;
+
+/** The results of a request for each item, in their order. */
+export async function forEach<T, R>(items: Iterable<T>, request: (item: T) => Promise<R>): Promise<R[]> {
+  const all = [...items];
+  const results: R[] = [];
+  for (let from = 0; from < all.length; from += AT_ONCE) {
+    for (const one of await Promise.allSettled(all.slice(from, from + AT_ONCE).map(request))) {
+      if (one.status === "rejected") throw one.reason;
+      results.push(one.value);
+    }
+  }
+  return results;
+}

@@ -1,0 +1,107 @@
+/** The section `users` of a cluster file: those who log in with a password (SCRAM). */
+
+import { listUsers, setPassword, type UserSummary } from "../../client/admin/users.ts";
+import { Cluster } from "../../client/cluster.ts";
+import { BrokerError } from "../../client/errors.ts";
+import { ErrorCode } from "../../protocol/error_codes.ts";
+import { passwordLogin } from "../../security/sasl/login_choice.ts";
+import { DEFAULT_ITERATIONS } from "../../security/sasl/scram_keys.ts";
+import { createUser, deleteUser } from "../access/users.ts";
+import type { Field } from "./field.ts";
+import { Secret, type Sources } from "./secrets.ts";
+import { type PlanOptions, type Section, type Step, step } from "./section.ts";
+
+/** Checks passwords by logging in with them, which needs a listener with SCRAM. */
+export function passwordCheckByLogin({ options }: Cluster): PlanOptions["hasPassword"] {
+  return async (user, password, mechanism) => {
+    const login = options.login ? passwordLogin(mechanism, { user, password }, options) : null;
+    if (login === null) return null;
+    const trial = new Cluster({ ...options, login });
+    try {
+      await trial.refresh([]);
+      return true;
+    } catch (error) {
+      const code = error instanceof BrokerError ? error.code : null;
+      if (code === ErrorCode.SASL_AUTHENTICATION_FAILED) return false;
+      if (code === ErrorCode.UNSUPPORTED_SASL_MECHANISM) return null;
+      throw error;
+    } finally {
+      trial.close();
+    }
+  };
+}
+
+type WantedUser = ReturnType<typeof readUser>;
+
+function readUser(name: string, field: Field, sources: Sources) {
+  const { password, iterations } = field.fields(["password", "iterations"]);
+  return {
+    name: field.parsed(() => createUser.input.user.read(name)),
+    field,
+    password: password && new Secret(password, sources),
+    iterations: iterations?.read(createUser.input.iterations),
+  };
+}
+
+const iterationsOf = ({ mechanisms }: UserSummary) => Math.max(...mechanisms.map((one) => one.iterations));
+
+async function needsPassword(password: Secret, now: UserSummary, options: PlanOptions): Promise<boolean> {
+  for (const { name } of password.value === null ? [] : now.mechanisms) {
+    const isSame = await options.hasPassword(now.name, password.need(), name);
+    if (isSame !== null) return !isSame;
+  }
+  return password.overwrites(options);
+}
+
+async function planUser(
+  wanted: WantedUser,
+  now: UserSummary | undefined,
+  options: PlanOptions,
+): Promise<Step[]> {
+  const { name } = wanted;
+  const before = now === undefined ? DEFAULT_ITERATIONS : iterationsOf(now);
+  const { iterations = before } = wanted;
+  const details: string[] = [];
+  if (now !== undefined) {
+    if (iterations !== before) details.push(`iterations: ${before} -> ${iterations}`, "new password");
+    else if (wanted.password && await needsPassword(wanted.password, now, options)) {
+      details.push("new password");
+    } else return [];
+  }
+  const password = (wanted.password ?? wanted.field.missing("password")).need();
+  return [step(
+    { action: now === undefined ? "create" : "change", kind: "user", name, details },
+    () => setPassword(options.cluster, name, { password, iterations }),
+  )];
+}
+
+export const usersSection: Section = {
+  read(section, sources) {
+    const entries = section.entries();
+    const users = [...entries].map(([name, field]) => readUser(name, field, sources));
+    return async (options) => {
+      const { cluster, prune } = options;
+      const existing = new Map((await section.requested(listUsers(cluster))).map((one) => [one.name, one]));
+      const steps: Step[] = [];
+      for (const wanted of users) steps.push(...await planUser(wanted, existing.get(wanted.name), options));
+      for (const user of existing.keys()) {
+        if (!prune || entries.has(user)) continue;
+        if (user === cluster.options.login?.who?.user) {
+          throw section.impossible(
+            `cannot delete user "${user}", who is logged in; add the user to the file`,
+          );
+        }
+        const change = { action: "delete", kind: "user", name: user, details: [] } as const;
+        steps.push(step(change, () => deleteUser.run(cluster, { user })));
+      }
+      return steps;
+    };
+  },
+  async export({ cluster }, variables) {
+    return new Map((await listUsers(cluster)).map((user) => {
+      const iterations = iterationsOf(user);
+      const password = variables.for(`PASSWORD_${user.name}`);
+      return [user.name, { password, ...iterations !== DEFAULT_ITERATIONS && { iterations } }];
+    }));
+  },
+};

@@ -1,0 +1,56 @@
+/** `sluice apply` and `sluice export`: their flags. */
+
+import { defineCommand, type ValuesOf } from "../command.ts";
+import { yesFlag } from "../confirm.ts";
+import { argument, choice, message, multiple, option, string, toggle } from "../options.ts";
+import { outputFlags } from "../output.ts";
+import { registryFlags, type RegistryOptions } from "../shared/schemas/registry.ts";
+
+const applyFlags = {
+  file: argument(string({ metavar: "FILE" })),
+  plan: toggle(["--plan", "--dry-run"], message`Only show the changes.`),
+  prune: toggle(
+    "--prune",
+    message`Also delete what the sections of the file do not name. Asks first; missing sections stay as they are.`,
+  ),
+  yes: yesFlag,
+  resetSecrets: toggle(
+    "--reset-secrets",
+    message`Also set existing passwords and secret configs that cannot be compared with the file.`,
+  ),
+};
+
+export type ApplyOptions = ValuesOf<typeof applyFlags> & RegistryOptions;
+
+export const applyCommand = defineCommand({
+  options: applyFlags,
+  sharedOptions: { ...registryFlags, ...outputFlags },
+  description:
+    message`Makes topics, configs, users, ACLs, quotas and schemas as a YAML file says, and prints the changes. The whole file is checked before anything changes. The file - is standard input. See "sluice help cluster-file".`,
+  examples: [
+    ["sluice apply cluster.yaml --plan", "Show the difference between the file and the cluster"],
+    ["sluice apply cluster.yaml", "Create and change; nothing is deleted"],
+    ["sluice apply cluster.yaml --prune", "Also delete what the file does not name"],
+  ],
+  run: async (options, context) => await (await import("./run.ts")).runApply(options, context),
+});
+
+const section = choice(["configs", "topics", "schemas", "quotas", "acls", "users"], { metavar: "SECTION" });
+
+const exportFlags = {
+  only: multiple(option("--only", section, { description: message`Only this section. May be repeated.` })),
+};
+
+export type ExportOptions = ValuesOf<typeof exportFlags> & RegistryOptions;
+
+export const exportCommand = defineCommand({
+  options: exportFlags,
+  sharedOptions: registryFlags,
+  description:
+    message`Prints the topics, configs, users, ACLs, quotas and schemas of any Kafka as a file for "sluice apply". Environment variables stand for its secrets.`,
+  examples: [
+    ["sluice export > cluster.yaml", "Save the settings of a cluster"],
+    ["sluice export --only topics --context production | sluice apply -", "Copy the topics, without records"],
+  ],
+  run: async (options, context) => await (await import("./run.ts")).runExport(options, context),
+});

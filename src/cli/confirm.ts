@@ -1,0 +1,18 @@
+/** Asks before a command deletes things that the user has not named one by one. */
+
+import { UsageError } from "../core/errors.ts";
+import { type CliContext, say } from "./context.ts";
+import { CommandError } from "./exit.ts";
+import { message, toggle } from "./options.ts";
+import { readLine } from "./password.ts";
+
+export const yesFlag = toggle(["-y", "--yes"], message`Delete without asking.`);
+
+/** Throws unless the user agrees to an action such as "delete 3 topics". */
+export async function confirm(action: string, context: CliContext): Promise<void> {
+  const { stdin } = context.process;
+  if (!stdin.isTerminal) throw new UsageError(`no terminal to confirm; add --yes to ${action}`);
+  await say(context, `Really ${action}? [y/N] `);
+  const answer = new TextDecoder().decode(await readLine(stdin));
+  if (!/^\s*y(es)?\s*$/i.test(answer)) throw new CommandError("not confirmed; nothing was changed");
+}

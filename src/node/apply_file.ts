@@ -1,0 +1,62 @@
+/** Applies a cluster file when a node starts. Only nodes that have such a file load this module. */
+
+import { storeOf } from "../admin/cluster_file/schema_store.ts";
+import type { Planner, PlanOptions } from "../admin/cluster_file/section.ts";
+import { BrokerError, isRetriable } from "../client/errors.ts";
+import type { BrokerConfig } from "../config/broker_config.ts";
+import { messageOf } from "../core/errors.ts";
+import type { Logger } from "../core/logger.ts";
+import { Retries } from "../platform/retries.ts";
+import { ErrorCode } from "../protocol/error_codes.ts";
+import type { Node } from "./node.ts";
+
+export { type FileAccess, readClusterFile } from "../admin/cluster_file/cluster_file.ts";
+
+/** How long a node waits for the other brokers that a file needs, in milliseconds. */
+const WAIT_MS = 60_000;
+
+/** Makes the changes of a file with the permissions of the node, and logs them. It deletes nothing. */
+export async function applyAtStart(
+  plan: Planner,
+  node: Node,
+  { config, logger }: { readonly config: BrokerConfig; readonly logger: Logger },
+): Promise<void> {
+  const cluster = node.openClient("sluice-apply");
+  const options: PlanOptions = {
+    cluster,
+    prune: false,
+    resetSecrets: false,
+    schemas: async () => storeOf(await node.openRegistry()),
+    hasPassword: (user, password) => node.hasPassword(user, password),
+    note: (text) => logger.warn(text),
+  };
+  const retries = new Retries(cluster.options, { timeoutMs: WAIT_MS, backoffMs: 500 });
+  try {
+    while (true) {
+      try {
+        for (const { changes, run } of await plan(options)) {
+          await run();
+          for (const { details, ...change } of changes) {
+            logger.info("applied a change of the cluster file", { ...change, details: details.join(", ") });
+          }
+        }
+        return;
+      } catch (error) {
+        if (!mayPass(error, config) || !await retries.next()) throw error;
+        logger.info("retrying the cluster file", { reason: messageOf(error) });
+      }
+    }
+  } finally {
+    cluster.close();
+  }
+}
+
+/** Other nodes may still start, or apply the same file at this moment. */
+function mayPass(error: unknown, { isSingleNode }: BrokerConfig): boolean {
+  const cause = (error instanceof Error ? error.cause : undefined) ?? error;
+  const code = cause instanceof BrokerError ? cause.code : null;
+  if (code === ErrorCode.INVALID_REPLICATION_FACTOR || code === ErrorCode.INVALID_PARTITIONS) {
+    return !isSingleNode;
+  }
+  return code === ErrorCode.TOPIC_ALREADY_EXISTS || (!isSingleNode && isRetriable(cause));
+}
