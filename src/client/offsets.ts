@@ -1,10 +1,11 @@
 /** Looks up the offsets of partitions: their ends, and the first record from a time on (ListOffsets). */
 
 import type { Long } from "../core/long.ts";
-import { ErrorCode } from "../protocol/error_codes.ts";
+import { Retries } from "../platform/retries.ts";
+import { ErrorCode, errorInfo } from "../protocol/error_codes.ts";
 import { listOffsets } from "../protocol/messages/02_list_offsets.ts";
 import type { Cluster } from "./cluster.ts";
-import { BrokerError, UnreachableError } from "./errors.ts";
+import { isConnectionError, UnreachableError } from "./errors.ts";
 import { keyOf } from "./group/topic_partitions.ts";
 import {
   askLeaders,
@@ -75,26 +76,36 @@ export async function reachableOffsets(
   isolation: Isolation = "read_uncommitted",
 ): Promise<ReadonlyMap<string, number>> {
   const offsets = new Map<string, number>();
-  const byLeader = Map.groupBy(
-    places,
-    ({ topic, partition }) => cluster.known(topic)?.partitions[partition]?.leaderId ?? -1,
-  );
-  byLeader.delete(-1);
-  const call = offsetCall(cluster, { timestamp, isolation, timeoutMs: cluster.options.connectTimeoutMs });
-  // One failing partition must not hide the others of its leader.
-  const ask: typeof call.ask = async (brokerId, led) => {
-    const answers = await call.ask(brokerId, led);
-    answers.forEach((one, index) =>
-      one?.errorCode === ErrorCode.NONE && offsets.set(keyOf(led[index]!), one.result)
-    );
-    return answers;
+  const call = offsetCall(cluster, { timestamp, isolation });
+  /** Resolves with the places that may succeed later. */
+  const ask = async (leaderId: number, led: readonly TopicPartition[]) => {
+    try {
+      const answers = await call.ask(leaderId, led);
+      return led.filter((place, index) => {
+        const { errorCode = ErrorCode.UNKNOWN_SERVER_ERROR, result = -1 } = answers[index] ?? {};
+        if (errorCode === ErrorCode.NONE) offsets.set(keyOf(place), result);
+        return errorInfo(errorCode).retriable;
+      });
+    } catch (error) {
+      if (!isConnectionError(error)) throw error;
+      return led;
+    }
   };
-  await Promise.all(
-    [...byLeader.values()].map((led) =>
-      askLeaders(cluster, led, { ...call, ask }).catch((error) => {
-        if (!(error instanceof UnreachableError || error instanceof BrokerError)) throw error;
-      })
-    ),
-  );
-  return offsets;
+  const retries = new Retries(cluster.options, { timeoutMs: cluster.options.connectTimeoutMs });
+  for (let open = places;;) {
+    const byLeader = Map.groupBy(
+      open,
+      ({ topic, partition }) => cluster.known(topic)?.partitions[partition]?.leaderId ?? -1,
+    );
+    byLeader.delete(-1);
+    open = (await Promise.all([...byLeader].map(([leaderId, led]) => ask(leaderId, led)))).flat();
+    if (open.length === 0 || !await retries.next()) return offsets;
+    cluster.askAnother();
+    try {
+      await cluster.refresh([...new Set(open.map(({ topic }) => topic))]);
+    } catch (error) {
+      if (error instanceof UnreachableError) return offsets;
+      throw error;
+    }
+  }
 }

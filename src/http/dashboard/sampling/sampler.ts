@@ -43,8 +43,8 @@ const STARTS_EVERY = 10;
 /** How long a pulse waits for parts that are being refreshed, in milliseconds. */
 const WAIT_MS = 250;
 
-/** The request timeout in milliseconds: a hanging broker must not delay the page. A remote cluster may be far away. */
-const TIMEOUT_MS = { node: 2_000, remote: 15_000 };
+/** A node is near its brokers, and one that hangs must not delay the page. */
+const NODE_TIMEOUTS = { requestTimeoutMs: 2_000, connectTimeoutMs: 1_000 };
 
 /** The state of the cluster at one time. `layout` is null when it has not changed since the last one. */
 export interface ClusterSample {
@@ -82,9 +82,7 @@ export class Sampler {
     const cluster = this.#cluster = new Cluster({
       ...context.cluster().options,
       ...node?.roles.includes("broker") && { nearestBrokerId: node.id },
-      requestTimeoutMs: TIMEOUT_MS[node === null ? "remote" : "node"],
-      // The next sample is the retry.
-      connectTimeoutMs: 0,
+      ...node !== null && NODE_TIMEOUTS,
     });
     this.#context = context;
     const partitions = () => sum(this.#layout?.topics.map((topic) => topic.partitions.length) ?? []);
