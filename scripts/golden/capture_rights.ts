@@ -14,6 +14,8 @@ export async function captureRights(tools: JavaTools, goldenDir: string): Promis
     "transaction.state.log.replication.factor": "1",
     "transaction.state.log.num.partitions": "1",
     "transaction.state.log.min.isr": "1",
+    "share.coordinator.state.topic.replication.factor": "1",
+    "share.coordinator.state.topic.min.isr": "1",
   };
   const kafka = await startRealKafka(tools, { name: "rights", properties });
   try {

@@ -533,6 +533,50 @@ const furtherCases: readonly RightsCase[] = [
   { api: 94, isUncertain: true, body: { controllerId: 99 } },
 ];
 
+const shareMember = { groupId: "readers", memberId: "AAAAAAAAAAAAAAAAAAABkQ" };
+const shareState = {
+  groupId: "readers",
+  topics: [{
+    topicId: UNKNOWN_ID,
+    partitions: [{ partition: 0, stateEpoch: 0, leaderEpoch: 0, startOffset: 0, stateBatches: [] }],
+  }],
+};
+const sharedOrders = { topicName: "orders", topicId: ORDERS_ID };
+const acknowledging = (acknowledgementBatches: readonly object[]) => ({
+  topics: [{ ...sharedOrders, partitions: [{ ...partition, acknowledgementBatches }] }],
+});
+
+/** "readers" is no share group, so nothing changes. Each user has a share session, which ShareFetch opens. */
+const shareCases: readonly RightsCase[] = [
+  { api: 76, body: { ...shareMember, memberEpoch: 1, subscribedTopicNames: ["orders"] } },
+  { api: 77, body: { groupIds: ["readers"], includeAuthorizedOperations: true } },
+  {
+    api: 78,
+    body: (login: string) => ({
+      ...{ groupId: "readers", memberId: login.slice(-36), shareSessionEpoch: 0, forgottenTopicsData: [] },
+      ...{ maxWaitMs: 0, minBytes: 0, maxBytes: 1000, maxRecords: 0, batchSize: 1, ...acknowledging([]) },
+    }),
+  },
+  {
+    api: 79,
+    versions: [2, 2] as const,
+    body: (login: string) => ({
+      ...{ groupId: "readers", memberId: login.slice(-36), shareSessionEpoch: 1 },
+      ...acknowledging([{ firstOffset: 0, lastOffset: 0, acknowledgeTypes: [1] }]),
+    }),
+  },
+  ...[83, 84, 85, 86, 87].map((api) => ({ api, body: shareState })),
+  { api: 90, body: { groups: [{ groupId: "readers", topics: null }] } },
+  {
+    api: 91,
+    body: {
+      groupId: "readers",
+      topics: [{ ...sharedOrders, partitions: [{ ...partition, startOffset: 0 }] }],
+    },
+  },
+  { api: 92, body: { groupId: "readers", topics: [sharedOrders] } },
+].map((one) => ({ ...one, isUncertain: true }));
+
 /** What controllers are asked by other nodes. */
 const controllerCases: readonly RightsCase[] = [
   { api: 1, body: { ...consumerFetch, ...otherCluster } },
@@ -601,4 +645,5 @@ export const rightsCases: readonly RightsCase[] = [
   ...unknownTopicCases,
   ...furtherCases,
   ...controllerCases.map((one) => ({ ...one, onController: true })),
+  ...shareCases,
 ];

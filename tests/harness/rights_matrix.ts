@@ -124,6 +124,7 @@ export const rightsConfigs: Readonly<Record<string, string>> = {
   "super.users": "User:admin",
   "auto.create.topics.enable": "false",
   "offsets.topic.num.partitions": "1",
+  "share.coordinator.state.topic.num.partitions": "1",
   "delegation.token.secret.key": "a secret of the nodes",
   "group.initial.rebalance.delay.ms": "0",
   // All users commit at once, and a slow disk must not be their answer.

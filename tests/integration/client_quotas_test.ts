@@ -12,11 +12,12 @@ import { sharedBroker } from "../harness/broker.ts";
 import { becomes, eventually } from "../harness/eventually.ts";
 import { createTopic, freshTopic } from "../harness/requests.ts";
 import { startNode } from "../harness/node.ts";
+import { newQueue, send, SHARE_CONFIGS, ShareMember } from "../harness/share_member.ts";
 import { WireClient } from "../harness/wire.ts";
 import { wireTests } from "../harness/wire_test_case.ts";
 
 const shared = sharedBroker({
-  configs: { "quota.window.num": 2, "controller.quota.window.num": 1 },
+  configs: { ...SHARE_CONFIGS, "quota.window.num": 2, "controller.quota.window.num": 1 },
 });
 const test = wireTests(shared);
 // The name that the wire tests' client has.
@@ -68,6 +69,17 @@ test("quotas: a client that produces too fast is answered at once, and then not 
     assert.ok(answeredMs - startMs < answer.throttleTimeMs);
     await client.send(metadata, 9, { topics: [], allowAutoTopicCreation: false });
     assert.ok(performance.now() - answeredMs >= answer.throttleTimeMs - 20);
+  });
+});
+
+test("quotas: the records of a share fetch count as consumed bytes", async (client) => {
+  const queue = await newQueue(client);
+  const member = new ShareMember(client, queue);
+  await underQuota(client, ["consumer_byte_rate", 1000], async () => {
+    await send(client, queue, ["x".repeat(1400)]);
+    const { throttleTimeMs, responses } = await member.fetchOnce({ maxWaitMs: 1000 });
+    assert.ok(responses[0]?.partitions[0]?.acquiredRecords.length);
+    assert.ok(throttleTimeMs > 0);
   });
 });
 

@@ -7,7 +7,7 @@ import { describeConfigs } from "../../src/protocol/messages/32_describe_configs
 import { updateFeatures } from "../../src/protocol/messages/57_update_features.ts";
 import { startBroker } from "../harness/broker.ts";
 import { becomes, eventually, until } from "../harness/eventually.ts";
-import { offsetOf, readAll, setConfigs } from "../harness/requests.ts";
+import { createTopic, offsetOf, readAll, setConfigs } from "../harness/requests.ts";
 import {
   ACCEPT,
   nameOf,
@@ -19,6 +19,7 @@ import {
   SHARE_CONFIGS,
   ShareMember,
 } from "../harness/share_member.ts";
+import { fill, startTieredNode } from "../harness/tiered.ts";
 import { WireClient } from "../harness/wire.ts";
 
 const STATE = "__share_group_state";
@@ -161,4 +162,35 @@ Deno.test("the broker's configs give groups their defaults and limits", async ()
   await setLevel(1, 1);
   await becomes(async () => nameOf((await one.heartbeat()).errorCode), "NONE");
   assert.deepEqual(await new ShareMember(client, queue).take(), ["250-299#1"]);
+});
+
+Deno.test("records in remote storage are delivered, also again, and copied into dead letters", async () => {
+  await using node = (await startTieredNode(ONE_SHARD)).node;
+  using client = await WireClient.connect(node.address);
+  await createTopic(client, "dlq.old", { configs: { "errors.deadletterqueue.group.enable": "true" } });
+  const queue = await newQueue(client, {
+    "errors.deadletterqueue.topic.name": "dlq.old",
+    "errors.deadletterqueue.copy.record.enable": true,
+  }, {
+    configs: {
+      "remote.storage.enable": "true",
+      "internal.segment.bytes": "1000",
+      "local.retention.bytes": "1",
+    },
+  });
+  await fill(client, queue, 3);
+  const EARLIEST_LOCAL = -4;
+  await until(
+    async () => await offsetOf(client, queue, EARLIEST_LOCAL) >= 20,
+    "two segments to leave the disk",
+  );
+  const member = new ShareMember(client, queue);
+  const taken: string[] = [];
+  while (taken.length < 3) taken.push(...await member.take({ maxRecords: 10 }));
+  assert.deepEqual(taken, ["0-9#1", "10-19#1", "20-29#1"]);
+  await member.acknowledge([[0, 0, RELEASE], [1, 1, REJECT], [2, 29, ACCEPT]]);
+  assert.deepEqual(await member.take(), ["0-0#2"]);
+  await becomes(async () => (await progressOf(client, queue))[1], 1);
+  const [letter] = await readAll(client, { topic: "dlq.old" });
+  assert.match(new TextDecoder().decode(letter!.value!), /^1\.+$/);
 });
