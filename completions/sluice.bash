@@ -79,7 +79,7 @@ _sluice() {
   case $last:${typed[1]} in
     1:*) words="broker controller topic produce consume group schema config apply export user transaction acl quota cluster certificate log stream dashboard bench doctor context demo help completions --help --version" ;;
     2:topic) words="create list describe producers clone alter delete trim accept-loss --help" ;;
-    2:group) words="list describe reset delete export import --help" ;;
+    2:group) words="list describe reset delete redrive export import --help" ;;
     2:schema) words="list show register check compatibility mode delete export import --help" ;;
     2:config) words="list get set --help" ;;
     2:user) words="create list password delete --help" ;;
@@ -416,7 +416,7 @@ __sluice_words() {
         --cert) : ;;
         -o | --output) words="table json" ;;
         *) case $cur in
-          -*) words="--topic --all-topics --to --dry-run --context -b --bootstrap --timeout --config --command-config --set --ca --user --password-file --cert -o --output --heads -h --help" ;;
+          -*) words="--topic --all-topics --to --share --dry-run --context -b --bootstrap --timeout --config --command-config --set --ca --user --password-file --cert -o --output --heads -h --help" ;;
           *) names=$(__sluice_names group) ;;
         esac ;;
       esac ;;
@@ -433,6 +433,25 @@ __sluice_words() {
         --cert) : ;;
         *) case $cur in
           -*) words="--if-exists --context -b --bootstrap --timeout --config --command-config --set --ca --user --password-file --cert -h --help" ;;
+          *) names=$(__sluice_names group) ;;
+        esac ;;
+      esac ;;
+    "group redrive")
+      case $prev in
+        --from) : ;;
+        --limit) : ;;
+        --context) names=$(__sluice_names context) ;;
+        -b | --bootstrap) : ;;
+        --timeout) : ;;
+        --config | --command-config) : ;;
+        --set) : ;;
+        --ca) : ;;
+        --user) : ;;
+        --password-file) : ;;
+        --cert) : ;;
+        -o | --output) words="table json" ;;
+        *) case $cur in
+          -*) words="--from --limit --dry-run --context -b --bootstrap --timeout --config --command-config --set --ca --user --password-file --cert -o --output --heads -h --help" ;;
           *) names=$(__sluice_names group) ;;
         esac ;;
       esac ;;

@@ -10,6 +10,7 @@ import * as programs from "./programs.ts";
 import * as transactions from "./transactions.ts";
 import * as groupChanges from "./groups/change.ts";
 import * as groups from "./groups/describe.ts";
+import * as redrive from "./groups/redrive.ts";
 import type { AnyOperation } from "./operation.ts";
 import * as topicChanges from "./topics/change.ts";
 import * as topics from "./topics/describe.ts";
@@ -19,6 +20,7 @@ const files: readonly object[] = [
   topicChanges,
   groups,
   groupChanges,
+  redrive,
   brokers,
   configs,
   users,

@@ -73,7 +73,7 @@ export const catalog: Group = {
     ]),
     command("produce", "Send lines or JSON as records", () => import("./produce/command.ts")),
     command("consume", "Print the records of topics", () => import("./consume/command.ts")),
-    group("group", "List, describe, reset and delete consumer groups", [
+    group("group", "List, describe, reset and delete consumer and share groups", [
       command("list", "List the groups of a cluster", () => import("./group/list.ts")),
       command("describe", "Show offsets, lag and members", () => import("./group/describe.ts")),
       command(
@@ -82,6 +82,15 @@ export const catalog: Group = {
         () => import("./group/reset.ts"),
       ),
       command("delete", "Delete groups without members", () => import("./group/delete.ts")),
+      operation(
+        "redrive",
+        "Send the dead letters of a share group back",
+        async () => (await import("../admin/groups/redrive.ts")).redriveGroup,
+        [
+          ["sluice group redrive workers --dry-run", "Count the letters that are not sent back yet"],
+          ["sluice group redrive workers --limit 10", "Send ten of them back"],
+        ],
+      ),
       command("export", "Print the committed offsets of groups", () => import("./group/transfer.ts")),
       command("import", "Import exported offsets", () => import("./group/transfer.ts")),
     ]),

@@ -91,6 +91,18 @@ async function groups(ask: Operator): Promise<void> {
   await ask.refused(404, "GET", group);
 }
 
+async function shareGroups(ask: Operator): Promise<void> {
+  const group = "/consumer-groups/ops-workers";
+  const topics = [{ topic: "ops", partitions: [0] }];
+  await ask.done("POST", `${group}/reset`, { to: "7", topics, share: true });
+  await ask.shows(group, ({ protocolType, partitions }) => [protocolType, partitions[0]?.committedOffset], [
+    "share",
+    7,
+  ]);
+  await ask.refused(409, "POST", `${group}/redrive`, {});
+  await ask.done("DELETE", group);
+}
+
 async function configs(ask: Operator): Promise<void> {
   for (
     const [path, name] of [["/topics/ops", "retention.ms"], ["/brokers/1", "log.retention.ms"], [
@@ -192,7 +204,7 @@ async function programs(ask: Operator): Promise<void> {
 /** Fails for an operation that no step uses, too. */
 export async function checkOperations(t: Deno.TestContext, rest: Rest): Promise<void> {
   const ask = new Operator(rest);
-  for (const step of [topics, groups, configs, users, acls, quotas, transactions, programs]) {
+  for (const step of [topics, groups, shareGroups, configs, users, acls, quotas, transactions, programs]) {
     await t.step(step.name, () => step(ask));
   }
   await ask.done("DELETE", "/topics/ops");

@@ -97,6 +97,9 @@ Deno.test({
         await until(() => accepted.size === 200 * (round + 1), `the jobs of round ${round}`);
         if (id > 0) await cluster.start(id);
       }
+      await eventually(async () => {
+        assert.equal(JSON.parse(await sluice(["group", "describe", "workers", "-o", "json"]))[0].lag, 0);
+      });
     } finally {
       for (const worker of workers) worker.kill("SIGKILL");
       await Promise.all([...reading, ...workers.map(({ status }) => status)]);

@@ -5,6 +5,7 @@ import { startingPoints } from "../../client/consumer/positions.ts";
 import { BrokerError } from "../../client/errors.ts";
 import { DEAD, GroupAdmin, type GroupDescription, type GroupMember } from "../../client/group/group_admin.ts";
 import type { CommittedOffset } from "../../client/group/group_offsets.ts";
+import { SHARE_PROTOCOL } from "../../client/group/start_offsets.ts";
 import { keyOf } from "../../client/group/topic_partitions.ts";
 import { comparePlaces, type TopicPartition } from "../../client/leaders.ts";
 import { ErrorCode } from "../../protocol/error_codes.ts";
@@ -47,7 +48,7 @@ export const resetGroup = operation({
   summary: "Changes the committed offsets of a group",
   description:
     "The group must have no members. Offsets outside of a partition become its start or its end. " +
-    "The user needs READ on each topic.",
+    "A share group forgets which later records were finished. The user needs READ on each topic.",
   needs: [GroupRight.READ],
   input: {
     group: groupId,
@@ -60,19 +61,27 @@ export const resetGroup = operation({
     shift: optional(
       integer({ description: "Instead of `to`: the number of offsets to move; negative is back." }),
     ),
+    share: withDefault(boolean({ description: "If the group does not exist, create a share group." }), false),
     dryRun: withDefault(boolean({ description: "Only show what would change." }), false),
   },
   output: struct({ groupId: string(), dryRun: boolean(), moves: list(move) }),
   isDryRun: ({ dryRun }) => dryRun,
   waitsFor: "coordinator",
-  async run(cluster, { group, topics, to, shift, dryRun }, caller) {
+  async run(cluster, { group, topics, to, shift, share, dryRun }, caller) {
     if ((to === undefined) === (shift === undefined)) {
       throw new OperationError("invalid", "expected either to or shift");
     }
     for (const { topic } of topics ?? []) caller.demand(TopicRight.READ, topic);
     const admin = new GroupAdmin(cluster, group);
-    refuseActive(await admin.describe());
-    const committed = (await admin.committed()).filter(({ topic }) => caller.has(TopicRight.DESCRIBE, topic));
+    const description = await admin.describe();
+    refuseActive(description);
+    const type = share && description.state === DEAD ? SHARE_PROTOCOL : description.protocolType;
+    if (share && type !== SHARE_PROTOCOL) {
+      throw new OperationError("conflict", `"${group}" is not a share group`);
+    }
+    const committed = (await admin.committed(type)).filter(({ topic }) =>
+      caller.has(TopicRight.DESCRIBE, topic)
+    );
     const places = topics === undefined
       ? await committedPlaces(cluster, group, committed)
       : await chosenPlaces(cluster, topics);
@@ -90,7 +99,10 @@ export const resetGroup = operation({
       return { topic, partition, before, after, startOffset, endOffset };
     }).sort(comparePlaces);
     if (!dryRun && moves.length > 0) {
-      const results = await admin.commit(moves.map(({ after, ...place }) => ({ ...place, offset: after })));
+      const results = await admin.commit(
+        moves.map(({ after, ...place }) => ({ ...place, offset: after })),
+        type,
+      );
       if (results.some(({ errorCode }) => errorCode === ErrorCode.NONE)) caller.noteChange();
       const refused = results.find(({ errorCode }) => errorCode !== ErrorCode.NONE);
       // A member has joined since the check.

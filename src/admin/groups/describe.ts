@@ -24,7 +24,7 @@ const member = named(
     clientId: string(),
     host: string(),
     assigned: nullable(
-      list(assignedPartitions, { description: "Null when it is not a consumer group." }),
+      list(assignedPartitions, { description: "Null when it is neither a consumer nor a share group." }),
     ),
   }),
 );
@@ -34,11 +34,13 @@ const groupPartition = named(
   struct({
     topic: string(),
     partition: partitionIndex,
-    committedOffset: nullable(long({ description: "Null when nothing is committed." })),
+    committedOffset: nullable(
+      long({ description: "Null when nothing is committed. In a share group, the start offset." }),
+    ),
     endOffset: nullable(integer({ description: "Null when the leader does not respond." })),
     lag: nullable(integer({ description: "The number of offsets that are still to be read." })),
     metadata: string({ description: "The text that was committed with the offset." }),
-    memberId: nullable(string({ description: "The member that reads it now." })),
+    memberId: nullable(string({ description: "The member that reads it now; null in a share group." })),
   }),
 );
 
@@ -61,7 +63,7 @@ export const listGroups = operation({
         struct({
           groupId: string(),
           state: string(),
-          type: string({ description: "`classic`, or `consumer` (KIP-848)." }),
+          type: string({ description: "`classic`, `consumer` (KIP-848) or `share` (KIP-932)." }),
           protocolType: string(),
           coordinator: integer({ description: "The broker that coordinates it." }),
         }),
@@ -108,7 +110,7 @@ export const describeGroup = operation({
   waitsFor: "coordinator",
   async run(cluster, { group }, caller) {
     const admin = new GroupAdmin(cluster, group);
-    const [description, committed] = await Promise.all([admin.describe(), admin.committed()]);
+    const description = await admin.describe();
     if (description.state === DEAD) {
       throw new BrokerError(
         `describe group "${group}"`,
@@ -116,6 +118,7 @@ export const describeGroup = operation({
         "there is no such group",
       );
     }
+    const committed = await admin.committed(description.protocolType);
     const isVisible = ({ topic }: { readonly topic: string }) => caller.has(TopicRight.DESCRIBE, topic);
     const partitions = (await lagOf(cluster, description, committed)).filter(isVisible);
     const { members, ...facts } = description;

@@ -21,7 +21,7 @@ export const listCommand = defineCommand({
   },
   sharedOptions: resultFlags,
   description:
-    message`Lists the consumer groups of a cluster, with their state and lag: the number of records not yet consumed.`,
+    message`Lists the consumer groups and share groups of a cluster, with their state and lag: the number of records not yet consumed.`,
   examples: [
     ["sluice group list", "List all groups"],
     ["sluice group list --state empty | cut -f1", "The names of all empty groups"],

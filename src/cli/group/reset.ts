@@ -23,6 +23,7 @@ const flags = {
     description:
       message`The new position: start, end, an offset, -N for N records before the end, a time (in UTC unless it has a time zone), -15m for a time before now, or shift:N and shift:-N from the committed offset.`,
   }),
+  share: toggle("--share", message`If the group does not exist, create a share group.`),
   dryRun: toggle("--dry-run", message`Only show what would change.`),
 };
 
@@ -44,7 +45,7 @@ export const resetCommand = defineCommand({
     if (options.allTopics === (options.topics.length > 0)) {
       throw new UsageError("expected either --topic or --all-topics");
     }
-    const { name: group, to, dryRun } = options;
+    const { name: group, to, share, dryRun } = options;
     const target = to.at === "shift"
       ? { shift: to.by }
       : { to: absolutePosition(to, context.platform.clock.wallMs()) };
@@ -52,7 +53,7 @@ export const resetCommand = defineCommand({
     const { moves } = await withCluster(
       options,
       context,
-      (cluster) => resetGroup.run(cluster, { group, topics, dryRun, ...target }),
+      (cluster) => resetGroup.run(cluster, { group, topics, share, dryRun, ...target }),
     );
     await printResult(context, moves, {
       TOPIC: (one) => one.topic,

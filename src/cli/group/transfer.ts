@@ -3,6 +3,7 @@
 import { BrokerError } from "../../client/errors.ts";
 import { DEAD, GroupAdmin } from "../../client/group/group_admin.ts";
 import type { OffsetToCommit } from "../../client/group/group_offsets.ts";
+import { SHARE_PROTOCOL } from "../../client/group/start_offsets.ts";
 import { longOf, printExact } from "../../core/exact_json.ts";
 import { ErrorCode } from "../../protocol/error_codes.ts";
 import { defineCommand } from "../command.ts";
@@ -17,7 +18,7 @@ export const exportCommand = defineCommand({
   options: { names: groupNames },
   sharedOptions: connectionFlags,
   description:
-    message`Prints the committed offsets of groups, one partition per line, in the format that import reads.`,
+    message`Prints the committed offsets of groups, one partition per line, in the format that import reads. Of a share group it prints the start offsets, so the finished records after them are delivered again.`,
   examples: [
     ["sluice group export billing > billing.jsonl", "Save the offsets of a group"],
     [
@@ -29,12 +30,12 @@ export const exportCommand = defineCommand({
     await withCluster(options, context, async (cluster) => {
       for (const group of options.names) {
         const admin = new GroupAdmin(cluster, group);
-        const committed = await admin.committed();
-        if (committed.length === 0 && (await admin.describe()).state === DEAD) {
-          throw new CommandError(`there is no group "${group}"`);
-        }
+        const { state, protocolType } = await admin.describe();
+        const committed = await admin.committed(protocolType);
+        if (committed.length === 0 && state === DEAD) throw new CommandError(`there is no group "${group}"`);
+        const type = protocolType === SHARE_PROTOCOL && { type: protocolType };
         const lines = committed.map(({ topic, partition, offset, metadata }) =>
-          printExact({ group, topic, partition, offset, metadata }) + "\n"
+          printExact({ group, topic, partition, offset, metadata, ...type }) + "\n"
         );
         await print(context, lines.join(""));
       }
@@ -44,6 +45,7 @@ export const exportCommand = defineCommand({
 
 interface Position extends OffsetToCommit {
   readonly group: string;
+  readonly type: typeof SHARE_PROTOCOL | undefined;
 }
 
 export const importCommand = defineCommand({
@@ -64,11 +66,12 @@ export const importCommand = defineCommand({
     if (!options.dryRun) {
       await withCluster(options, context, async (cluster) => {
         for (const [group, offsets] of Map.groupBy(positions, (one) => one.group)) {
-          const results = await new GroupAdmin(cluster, group).commit(offsets);
+          const results = await new GroupAdmin(cluster, group).commit(offsets, offsets[0]!.type);
           const refused = results.find(({ errorCode }) => errorCode !== ErrorCode.NONE);
           if (refused === undefined) continue;
           const { topic, partition, errorCode } = refused;
-          const isActive = errorCode === ErrorCode.UNKNOWN_MEMBER_ID;
+          const isActive = errorCode === ErrorCode.UNKNOWN_MEMBER_ID ||
+            errorCode === ErrorCode.NON_EMPTY_GROUP;
           throw new BrokerError(
             `set ${topic}-${partition} of group "${group}"`,
             errorCode,
@@ -82,10 +85,11 @@ export const importCommand = defineCommand({
 });
 
 function parsePosition(fields: Readonly<Record<string, unknown>>): Position | null {
-  const { group, topic, metadata = "" } = fields;
+  const { group, topic, type, metadata = "" } = fields;
   const partition = longOf(fields["partition"]);
   const offset = longOf(fields["offset"]);
   if (typeof group !== "string" || typeof topic !== "string" || typeof metadata !== "string") return null;
   if (typeof partition !== "number" || partition < 0 || offset === null || offset < 0) return null;
-  return { group, topic, partition, offset, metadata };
+  if (type !== undefined && type !== SHARE_PROTOCOL) return null;
+  return { group, topic, partition, offset, metadata, type };
 }

@@ -1,4 +1,4 @@
-/** Lists, describes and deletes groups, and sets their positions. KIP-88, KIP-222, KIP-229, KIP-518, KIP-848. */
+/** Lists, describes and deletes groups, and sets their positions. KIP-88, KIP-222, KIP-229, KIP-518, KIP-848, KIP-932. */
 
 import { DecodeError } from "../../core/errors.ts";
 import { ErrorCode } from "../../protocol/error_codes.ts";
@@ -6,6 +6,7 @@ import { describeGroups as describeGroupsApi } from "../../protocol/messages/15_
 import { listGroups as listGroupsApi } from "../../protocol/messages/16_list_groups.ts";
 import { deleteGroups as deleteGroupsApi } from "../../protocol/messages/42_delete_groups.ts";
 import { consumerGroupDescribe } from "../../protocol/messages/69_consumer_group_describe.ts";
+import { shareGroupDescribe } from "../../protocol/messages/77_share_group_describe.ts";
 import type { Decoded } from "../../protocol/schema.ts";
 import { askUntilServed, type Outcome } from "../admin/call.ts";
 import type { Cluster } from "../cluster.ts";
@@ -24,13 +25,19 @@ import {
   fetchOffsets,
   type OffsetToCommit,
 } from "./group_offsets.ts";
+import { alterStartOffsets, fetchStartOffsets, SHARE_PROTOCOL } from "./start_offsets.ts";
 import { topologyIn } from "./told_topology.ts";
+
+/** The requests that describe groups whose partitions the broker assigns, by the type of the group. */
+const describeApis = { consumer: consumerGroupDescribe, share: shareGroupDescribe } as const;
+type AssignedType = keyof typeof describeApis;
+type AssignedGroup = Decoded<(typeof describeApis)[AssignedType]["response"]>["groups"][number];
 
 /** A group in a list. */
 export interface GroupListing {
   readonly groupId: string;
   readonly state: string;
-  /** "classic", "consumer" (KIP-848) and others; empty when an old broker does not say. */
+  /** "classic", "consumer" (KIP-848), "share" and others; empty when an old broker does not say. */
   readonly type: string;
   readonly protocolType: string;
   /** The broker that coordinates it. */
@@ -134,17 +141,17 @@ export class GroupAdmin {
     }
     const isMissing = errorCode === ErrorCode.GROUP_ID_NOT_FOUND || group.groupState === DEAD;
     // This request does not know groups whose partitions the broker assigns.
-    const consumerGroup = isMissing ? await this.#describeConsumerGroup() : null;
-    if (consumerGroup !== null) return consumerGroup;
+    const other = isMissing ? await this.#describeAs("consumer") ?? await this.#describeAs("share") : null;
+    if (other !== null) return other;
     return { ...classicGroupOf(group, this.#coordinator.nodeId), ...isMissing && { state: DEAD } };
   }
 
-  /** Null when there is no group of the consumer protocol under this id, or the broker does not know the protocol. */
-  async #describeConsumerGroup(): Promise<GroupDescription | null> {
+  /** Null when there is no group of this type under this id, or the broker does not know the type. */
+  async #describeAs(type: AssignedType): Promise<GroupDescription | null> {
     const asked = { groupIds: [this.#groupId], includeAuthorizedOperations: false };
-    let group: Decoded<typeof consumerGroupDescribe.response>["groups"][number];
+    let group: AssignedGroup;
     try {
-      const { groups } = await this.#coordinator.ask(consumerGroupDescribe, asked);
+      const { groups } = await this.#coordinator.ask(describeApis[type], asked);
       group = groups[0]!;
     } catch (error) {
       if (error instanceof NotServedError) return null;
@@ -155,16 +162,21 @@ export class GroupAdmin {
       return null;
     }
     mustSucceed(`describe group "${groupId}"`, group);
-    return consumerGroupOf(group, this.#coordinator.nodeId);
+    return assignedGroupOf(group, type, this.#coordinator.nodeId);
   }
 
-  /** All committed offsets of the group. */
-  committed(): Promise<CommittedOffset[]> {
+  /** All committed offsets of the group, or the start offsets of a share group. */
+  committed(protocolType = CONSUMER_PROTOCOL): Promise<CommittedOffset[]> {
+    if (protocolType === SHARE_PROTOCOL) return fetchStartOffsets(this.#coordinator, this.#groupId);
     return fetchOffsets(this.#cluster, this.#coordinator, this.#groupId, null, { requireStable: false });
   }
 
-  /** Commits offsets for a group without members; with members, all of them are refused with UNKNOWN_MEMBER_ID. */
-  commit(offsets: readonly OffsetToCommit[]): Promise<CommitResult[]> {
+  /**
+   * Commits offsets for a group without members; with members, all of them are refused with UNKNOWN_MEMBER_ID, or in a
+   * share group with NON_EMPTY_GROUP.
+   */
+  commit(offsets: readonly OffsetToCommit[], protocolType = CONSUMER_PROTOCOL): Promise<CommitResult[]> {
+    if (protocolType === SHARE_PROTOCOL) return alterStartOffsets(this.#coordinator, this.#groupId, offsets);
     const nobody = {
       groupId: this.#groupId,
       memberId: "",
@@ -183,25 +195,25 @@ export class GroupAdmin {
 }
 
 /**
- * Describes listed groups with two requests for each broker at most, by their ids. Groups are missing when their
+ * Describes listed groups with three requests for each broker at most, by their ids. Groups are missing when their
  * coordinator refuses them or does not respond.
  */
 export async function describeGroups(
   cluster: Cluster,
   groups: readonly GroupListing[],
 ): Promise<Map<string, GroupDescription>> {
-  const batches = Map.groupBy(groups, ({ coordinator, type }) => `${coordinator} ${type === "consumer"}`);
+  const batches = Map.groupBy(groups, ({ coordinator, type }) => `${coordinator} ${type}`);
   const described = await Promise.all([...batches.values()].map(async (batch) => {
     const { coordinator, type } = batch[0]!;
     const groupIds = batch.map(({ groupId }) => groupId);
     const isFound = ({ errorCode }: { readonly errorCode: number }) => errorCode === ErrorCode.NONE;
     try {
-      if (type === "consumer") {
-        const { groups } = await cluster.send(coordinator, consumerGroupDescribe, {
+      if (type === "consumer" || type === "share") {
+        const { groups } = await cluster.send(coordinator, describeApis[type], {
           groupIds,
           includeAuthorizedOperations: false,
         });
-        return groups.filter(isFound).map((group) => consumerGroupOf(group, coordinator));
+        return groups.flatMap((group) => isFound(group) ? assignedGroupOf(group, type, coordinator) : []);
       }
       const { groups } = await cluster.send(coordinator, describeGroupsApi, { groups: groupIds });
       return groups.filter(isFound).map((group) => classicGroupOf(group, coordinator));
@@ -232,21 +244,20 @@ function classicGroupOf(
   };
 }
 
-function consumerGroupOf(
-  { groupId, groupState, assignorName, members }: Decoded<
-    typeof consumerGroupDescribe.response
-  >["groups"][number],
+function assignedGroupOf(
+  { groupId, groupState, assignorName, members }: AssignedGroup,
+  protocolType: AssignedType,
   coordinator: number,
 ): GroupDescription {
   return {
     groupId,
     state: groupState,
-    protocolType: CONSUMER_PROTOCOL,
+    protocolType,
     protocol: assignorName,
     coordinator,
-    members: members.map(({ memberId, instanceId, clientId, clientHost, assignment }) => ({
+    members: members.map(({ memberId, clientId, clientHost, assignment, ...rest }) => ({
       memberId,
-      groupInstanceId: instanceId,
+      groupInstanceId: "instanceId" in rest ? rest.instanceId : null,
       clientId,
       host: clientHost.replace(/^\//, ""),
       assigned: new Map(

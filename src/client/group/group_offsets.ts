@@ -25,6 +25,8 @@ export interface CommittedOffset extends TopicPartition {
   readonly offset: Long;
   readonly leaderEpoch: number;
   readonly metadata: string;
+  /** Only in a share group, where `offset` is the start offset: the number of unfinished records. */
+  readonly lag?: number;
 }
 
 /** The member that commits. Without member and generation a commit is only possible while the group has no members. */

@@ -10,6 +10,7 @@ import { comparePlaces, type TopicPartition } from "../leaders.ts";
 import { EARLIEST, LATEST, reachableOffsets } from "../offsets.ts";
 import { type CommittedOffset, fetchOffsetsOfGroups } from "./group_offsets.ts";
 import { GroupAdmin, type GroupDescription, type GroupListing } from "./group_admin.ts";
+import { SHARE_PROTOCOL } from "./start_offsets.ts";
 import { flatten, keyOf } from "./topic_partitions.ts";
 
 /** A partition with a committed offset, or that a member reads. */
@@ -18,17 +19,17 @@ export interface PartitionLag extends TopicPartition {
   readonly committedOffset: Long | null;
   /** The end of the partition; null when the partition is deleted or no leader answers. */
   readonly endOffset: number | null;
-  /** The number of offsets between the two; null when one of them is unknown. */
+  /** The number of offsets between the two, without those that a share group has finished; null when one of them is unknown. */
   readonly lag: number | null;
   readonly metadata: string;
-  /** The member that reads it now, or null. */
+  /** The member that reads it now; null without one, and in a share group, where there may be many. */
   readonly memberId: string | null;
 }
 
 /** The lag of every partition that the group has committed or that is assigned in it, sorted. */
 export async function lagOf(
   cluster: Cluster,
-  { members }: GroupDescription,
+  { members, protocolType }: GroupDescription,
   committed: readonly CommittedOffset[],
 ): Promise<PartitionLag[]> {
   const readers = new Map(
@@ -43,16 +44,16 @@ export async function lagOf(
   return await runSteps(
     mapSteps(places, ({ topic, partition }) => {
       const key = keyOf({ topic, partition });
-      const { offset: committedOffset = null, metadata = "" } = positions.get(key) ?? {};
+      const { offset: committedOffset = null, metadata = "", lag } = positions.get(key) ?? {};
       const found = boundsAt({ topic, partition });
       return {
         topic,
         partition,
         committedOffset,
         endOffset: found?.end ?? null,
-        lag: knownLag(committedOffset, found),
+        lag: lag ?? knownLag(committedOffset, found),
         metadata,
-        memberId: readers.get(key)?.memberId ?? null,
+        memberId: protocolType === SHARE_PROTOCOL ? null : readers.get(key)?.memberId ?? null,
       };
     }),
     { loop: cluster.options, what: "lag of a group" },
@@ -60,9 +61,9 @@ export async function lagOf(
 }
 
 /** A committed offset with the end of its partition and the lag; both are null when the end is unknown. */
-export type CommittedLag = CommittedOffset & Pick<PartitionLag, "endOffset" | "lag">;
+export type CommittedLag = Omit<CommittedOffset, "lag"> & Pick<PartitionLag, "endOffset" | "lag">;
 
-/** The committed offsets of many groups with their lags, in the order of `groups`: a few requests for each broker. */
+/** The committed offsets of many groups with their lags, in the order of `groups`: a few requests for each broker, and one for each share group. */
 export async function lagsOf(cluster: Cluster, groups: readonly GroupListing[]): Promise<CommittedLag[][]> {
   const committed = new Map<string, CommittedOffset[]>();
   await Promise.all(
@@ -74,8 +75,9 @@ export async function lagsOf(cluster: Cluster, groups: readonly GroupListing[]):
         },
       );
       if (found === null) return;
-      await Promise.all(listed.map(async ({ groupId }) => {
-        committed.set(groupId, found.get(groupId) ?? await committedOrNothing(cluster, groupId));
+      await Promise.all(listed.map(async (group) => {
+        const known = group.protocolType === SHARE_PROTOCOL ? undefined : found.get(group.groupId);
+        committed.set(group.groupId, known ?? await committedOrNothing(cluster, group));
       }));
     }),
   );
@@ -85,15 +87,18 @@ export async function lagsOf(cluster: Cluster, groups: readonly GroupListing[]):
   return groups.map(({ groupId }) =>
     (committed.get(groupId) ?? []).map((one) => {
       const bounds = boundsAt(one);
-      return { ...one, endOffset: bounds?.end ?? null, lag: knownLag(one.offset, bounds) };
+      return { ...one, endOffset: bounds?.end ?? null, lag: one.lag ?? knownLag(one.offset, bounds) };
     })
   );
 }
 
 /** The group may be deleted by now, or the user may lack the permission to see its offsets. */
-async function committedOrNothing(cluster: Cluster, groupId: string): Promise<CommittedOffset[]> {
+async function committedOrNothing(
+  cluster: Cluster,
+  { groupId, protocolType }: GroupListing,
+): Promise<CommittedOffset[]> {
   try {
-    return await new GroupAdmin(cluster, groupId).committed();
+    return await new GroupAdmin(cluster, groupId).committed(protocolType);
   } catch (error) {
     if (error instanceof BrokerError || error instanceof UnreachableError) return [];
     throw error;

@@ -4015,6 +4015,40 @@ function DeleteGroup({ group: { groupId }, onClose }) {
     children: "Its committed offsets are deleted: consumers that return start as if they had never read anything."
   });
 }
+function RedriveGroup({ group: { groupId }, onClose }) {
+  const last = useSignal(null);
+  const result = last.value;
+  const dryRun = result?.dryRun !== true || result.sent + result.gone === 0;
+  const submit = async () => {
+    const address = \`\${path("consumer-groups", groupId)}/redrive\`;
+    last.value = { ...await request("POST", address, { dryRun }), dryRun };
+    return "stay";
+  };
+  return /* @__PURE__ */ jsxs(FormDialog, {
+    title: \`Redrive the dead letters of \${groupId}\`,
+    action: dryRun ? "Count" : "Send back",
+    closing: "Close",
+    onSubmit: submit,
+    onClose,
+    children: [
+      /* @__PURE__ */ jsx("p", {
+        children: "Each is appended to its topic as a new record, which all readers of the topic see."
+      }),
+      result !== null && /* @__PURE__ */ jsxs(Note, {
+        children: [
+          plural(result.sent, "letter"),
+          " of ",
+          result.topic,
+          " ",
+          result.dryRun ? "to send" : "sent",
+          ".",
+          result.gone > 0 && \` Records that no longer exist: \${count(result.gone)}.\`,
+          result.left > 0 && \` Left for another redrive: up to \${count(result.left)}.\`
+        ]
+      })
+    ]
+  });
+}
 
 var CHANGELOG = /^-(.+)-changelog$/;
 function storesOf(groupId, topics, groupIds) {
@@ -4094,6 +4128,7 @@ var columns = [
   },
   { id: "lag", head: "Lag", class: "number", value: ({ lag }) => lag, cell: ({ lag }) => count(lag) },
   { id: "state", head: "State", value: ({ state }) => state, cell: GroupState },
+  { id: "type", head: "Type", value: ({ type }) => type },
   { id: "members", head: "Members", class: "number", value: ({ members }) => members.length },
   { id: "topics", head: "Topics", class: "number", value: ({ topics }) => topics.length },
   {
@@ -4167,8 +4202,8 @@ function Groups() {
 }
 
 function ownerOf(group, topic, partition) {
-  const owner = group.members.find(({ assigned }) => assigned.some((one) => one.topic === topic && one.partitions.includes(partition)));
-  return owner?.clientId ?? UNKNOWN;
+  const owners = group.members.filter(({ assigned }) => assigned.some((one) => one.topic === topic && one.partitions.includes(partition)));
+  return owners.length > 1 ? plural(owners.length, "member") : owners[0]?.clientId ?? UNKNOWN;
 }
 function Positions({ group }) {
   const rows = group.committed.map((place, index) => ({ ...place, end: group.ends[index] ?? null, lag: group.lags[index] ?? null })).sort((a, b) => a.topic === b.topic ? a.partition - b.partition : a.topic < b.topic ? -1 : 1);
@@ -4202,7 +4237,11 @@ function Positions({ group }) {
           return ageMs === null ? "longer than seen" : duration(ageMs);
         }
       },
-      { head: "Position", class: "number", cell: ({ offset }) => count(offset) },
+      {
+        head: group.type === "share" ? "Start offset" : "Position",
+        class: "number",
+        cell: ({ offset }) => count(offset)
+      },
       { head: "End", class: "number", cell: ({ end }) => count(end) },
       { head: "Member", cell: ({ topic, partition }) => ownerOf(group, topic, partition) }
     ]
@@ -4339,6 +4378,10 @@ function Group() {
       /* @__PURE__ */ jsx(GroupState, {
         state: group.state
       }),
+      group.type === "share" && /* @__PURE__ */ jsx(Chip, {
+        tone: "plain",
+        children: "Share group"
+      }),
       isBusy && /* @__PURE__ */ jsx("span", {
         class: "small",
         children: "Its offsets can be reset when it has no members."
@@ -4352,6 +4395,13 @@ function Group() {
         crumb,
         lead,
         children: [
+          group.type === "share" && /* @__PURE__ */ jsx(DialogButton, {
+            label: "Redrive dead letters",
+            children: (close) => /* @__PURE__ */ jsx(RedriveGroup, {
+              group,
+              onClose: close
+            })
+          }),
           /* @__PURE__ */ jsx("button", {
             type: "button",
             class: "button changes",

@@ -7,7 +7,17 @@ import { startCluster } from "../../harness/cluster.ts";
 import { startDashboard } from "../../harness/dashboard_process.ts";
 import { becomes } from "../../harness/eventually.ts";
 import { Rest } from "../../harness/rest.ts";
+import { createTopic } from "../../harness/requests.ts";
+import {
+  newQueue,
+  progressOf,
+  REJECT,
+  send,
+  SHARE_CONFIGS,
+  ShareMember,
+} from "../../harness/share_member.ts";
 import { runSluice } from "../../harness/sluice_command.ts";
+import { WireClient } from "../../harness/wire.ts";
 import { checkPages, schemas } from "./pages.ts";
 
 const browserPath = findBrowser();
@@ -108,6 +118,33 @@ Deno.test(
     await page.getByRole("link", { name: "copy", exact: true }).click();
     await page.getByRole("link", { name: "Records", exact: true }).click();
     await page.getByText("travels").waitFor();
+    assert.deepEqual(complaints, []);
+  },
+);
+
+Deno.test(
+  "the page of a share group sends its dead letters back, and shows them as lag",
+  { ignore },
+  async () => {
+    await using broker = await startBroker({ http: "127.0.0.1:0", configs: SHARE_CONFIGS });
+    using client = await WireClient.connect(broker.address);
+    await createTopic(client, "dlq.jobs", { configs: { "errors.deadletterqueue.group.enable": "true" } });
+    const queue = await newQueue(client, { "errors.deadletterqueue.topic.name": "dlq.jobs" });
+    await send(client, queue, 3);
+    const member = new ShareMember(client, queue);
+    await member.take();
+    await member.acknowledge([[0, 2, REJECT]]);
+    await becomes(async () => (await progressOf(client, queue))[1], 0);
+    await using browser = await TestBrowser.open(browserPath!);
+    const { page, complaints } = await browser.show();
+    await page.goto(`${broker.httpUrl}/#/groups/${queue.groupId}`);
+    for (const name of ["Redrive dead letters", "Count", "Send back"]) {
+      await page.getByRole("button", {
+        name,
+      }).click();
+    }
+    await page.getByText("3 letters of dlq.jobs sent.").waitFor();
+    await page.locator(".figures dd").first().filter({ hasText: /^3/ }).waitFor();
     assert.deepEqual(complaints, []);
   },
 );

@@ -2,24 +2,25 @@
 /** One consumer group: its lag over time, and its members. */
 
 import { useSignal } from "@preact/signals";
-import { compact, count, duration, rate, UNKNOWN } from "../format.ts";
-import { Empty, Figures, PageHead, Panel } from "../parts/basics.tsx";
+import { compact, count, duration, plural, rate, UNKNOWN } from "../format.ts";
+import { Chip, Empty, Figures, PageHead, Panel } from "../parts/basics.tsx";
 import { Chart, SpanChoice } from "../parts/chart.tsx";
+import { DialogButton } from "../parts/dialog.tsx";
 import { ColumnTable } from "../parts/table.tsx";
 import { beat, groups as known, history, latestRate } from "../state/live.ts";
 import { hrefOf, route } from "../state/route.ts";
 import { type GroupView, groupViews } from "../state/view.ts";
-import { DeleteGroup, ResetGroup } from "./group_reset.tsx";
+import { DeleteGroup, RedriveGroup, ResetGroup } from "./group_reset.tsx";
 import { GroupStores } from "./group_stores.tsx";
 import { GroupTopology } from "./group_topology.tsx";
 import { GroupState } from "./groups.tsx";
 import { Programs } from "../manage/programs.tsx";
 
 function ownerOf(group: GroupView, topic: string, partition: number): string {
-  const owner = group.members.find(({ assigned }) =>
+  const owners = group.members.filter(({ assigned }) =>
     assigned.some((one) => one.topic === topic && one.partitions.includes(partition))
   );
-  return owner?.clientId ?? UNKNOWN;
+  return owners.length > 1 ? plural(owners.length, "member") : owners[0]?.clientId ?? UNKNOWN;
 }
 
 function Positions({ group }: { group: GroupView }) {
@@ -51,7 +52,11 @@ function Positions({ group }: { group: GroupView }) {
             return ageMs === null ? "longer than seen" : duration(ageMs);
           },
         },
-        { head: "Position", class: "number", cell: ({ offset }) => count(offset) },
+        {
+          head: group.type === "share" ? "Start offset" : "Position",
+          class: "number",
+          cell: ({ offset }) => count(offset),
+        },
         { head: "End", class: "number", cell: ({ end }) => count(end) },
         { head: "Member", cell: ({ topic, partition }) => ownerOf(group, topic, partition) },
       ]}
@@ -154,12 +159,18 @@ export function Group() {
   const lead = (
     <span class="row">
       <GroupState state={group.state} />
+      {group.type === "share" && <Chip tone="plain">Share group</Chip>}
       {isBusy && <span class="small">Its offsets can be reset when it has no members.</span>}
     </span>
   );
   return (
     <>
       <PageHead title={groupId} crumb={crumb} lead={lead}>
+        {group.type === "share" && (
+          <DialogButton label="Redrive dead letters">
+            {(close) => <RedriveGroup group={group} onClose={close} />}
+          </DialogButton>
+        )}
         <button type="button" class="button changes" disabled={isBusy} onClick={() => dialog.value = "reset"}>
           Move positions
         </button>

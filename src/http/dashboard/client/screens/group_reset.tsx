@@ -1,7 +1,9 @@
 /** @jsxImportSource preact */
-/** Resets the offsets of a group without members, or deletes the group. */
+/** Resets the offsets of a group without members, deletes the group, or sends its dead letters back. */
 
 import { type Signal, useSignal } from "@preact/signals";
+import type { redriveGroup } from "../../../../admin/groups/redrive.ts";
+import type { OutputOf } from "../../../../admin/operation.ts";
 import { messageOf } from "../../../../core/errors.ts";
 import { path, request } from "../api.ts";
 import { count, plural } from "../format.ts";
@@ -158,5 +160,36 @@ export function DeleteGroup({ group: { groupId }, onClose }: { group: GroupView;
     >
       Its committed offsets are deleted: consumers that return start as if they had never read anything.
     </DeleteDialog>
+  );
+}
+
+/** The first submit only counts. */
+export function RedriveGroup({ group: { groupId }, onClose }: { group: GroupView; onClose: () => void }) {
+  type Result = OutputOf<typeof redriveGroup>;
+  const last = useSignal<Result & { readonly dryRun: boolean } | null>(null);
+  const result = last.value;
+  const dryRun = result?.dryRun !== true || result.sent + result.gone === 0;
+  const submit = async () => {
+    const address = `${path("consumer-groups", groupId)}/redrive`;
+    last.value = { ...await request<Result>("POST", address, { dryRun }), dryRun };
+    return "stay" as const;
+  };
+  return (
+    <FormDialog
+      title={`Redrive the dead letters of ${groupId}`}
+      action={dryRun ? "Count" : "Send back"}
+      closing="Close"
+      onSubmit={submit}
+      onClose={onClose}
+    >
+      <p>Each is appended to its topic as a new record, which all readers of the topic see.</p>
+      {result !== null && (
+        <Note>
+          {plural(result.sent, "letter")} of {result.topic} {result.dryRun ? "to send" : "sent"}.
+          {result.gone > 0 && ` Records that no longer exist: ${count(result.gone)}.`}
+          {result.left > 0 && ` Left for another redrive: up to ${count(result.left)}.`}
+        </Note>
+      )}
+    </FormDialog>
   );
 }

@@ -26,6 +26,7 @@ const columns: readonly SortableColumn<GroupView>[] = [
   },
   { id: "lag", head: "Lag", class: "number", value: ({ lag }) => lag, cell: ({ lag }) => count(lag) },
   { id: "state", head: "State", value: ({ state }) => state, cell: GroupState },
+  { id: "type", head: "Type", value: ({ type }) => type },
   { id: "members", head: "Members", class: "number", value: ({ members }) => members.length },
   { id: "topics", head: "Topics", class: "number", value: ({ topics }) => topics.length },
   {

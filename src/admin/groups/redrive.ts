@@ -1,0 +1,233 @@
+/** The operation that sends the dead letters of a share group (KIP-1191) back to their topics. */
+
+import { describeConfigs, ResourceType } from "../../client/admin/configs.ts";
+import type { Cluster } from "../../client/cluster.ts";
+import { fetchOnce } from "../../client/consumer/fetch_once.ts";
+import type { FetchedRecord, FetchedRecords } from "../../client/consumer/fetched.ts";
+import { startingPoints } from "../../client/consumer/positions.ts";
+import { BrokerError, mustSucceed } from "../../client/errors.ts";
+import { GroupAdmin } from "../../client/group/group_admin.ts";
+import { keyOf } from "../../client/group/topic_partitions.ts";
+import type { TopicPartition } from "../../client/leaders.ts";
+import type { ProducerRecord } from "../../client/producer/options.ts";
+import { Producer } from "../../client/producer/producer.ts";
+import { storeRecords } from "../../client/producer/store_records.ts";
+import { textOf } from "../../core/bytes.ts";
+import { isSameList } from "../../core/lists.ts";
+import { ErrorCode } from "../../protocol/error_codes.ts";
+import { DeadLetterHeader } from "../../protocol/records/queue_headers.ts";
+import { GroupRight, TopicRight } from "../../security/acl/rights.ts";
+import { groupId, position } from "../fields.ts";
+import { type Caller, operation, OperationError } from "../operation.ts";
+import { boolean, integer, optional, string, struct, withDefault } from "../schema.ts";
+import { partitionsOf } from "../topics/partitions.ts";
+
+const TOPIC_CONFIG = "errors.deadletterqueue.topic.name";
+const FETCH = { maxBytes: 131_072, maxWaitMs: 5_000, isolation: "read_uncommitted" } as const;
+/** The broker decides how large a record may be. */
+const PRODUCER = { createsTopics: false, maxRequestBytes: 104_857_600, deliveryTimeoutMs: 30_000 };
+const LETTER_HEADERS: ReadonlySet<string> = new Set(Object.values(DeadLetterHeader));
+
+export const redriveGroup = operation({
+  name: "redriveGroup",
+  route: "POST /consumer-groups/{group}/redrive",
+  tag: "Consumer groups",
+  summary: "Sends the dead letters of a share group back to their topics",
+  description: "Each is appended as a new record, which all readers of the topic see. The consumer group " +
+    "`GROUP.redrive` keeps the position in the dead-letter topic. The user needs READ on that group and on " +
+    "both topics, and WRITE on the original topic.",
+  needs: [GroupRight.DESCRIBE_CONFIGS],
+  input: {
+    group: groupId,
+    from: optional(position("Where to begin in the dead-letter topic, instead of after the last redrive:")),
+    limit: withDefault(
+      integer({ description: "The most letters to take.", minimum: 1, maximum: 1_000_000 }),
+      100_000,
+    ),
+    dryRun: withDefault(boolean({ description: "Only count the letters." }), false),
+  },
+  output: struct({
+    topic: string({ description: "The dead-letter topic." }),
+    sent: integer(),
+    gone: integer({
+      description: "Letters whose topic is deleted, or whose record is and which have no copy.",
+    }),
+    left: integer({
+      description: "Offsets of the dead-letter topic that were not read because of the limit.",
+    }),
+  }),
+  isDryRun: ({ dryRun }) => dryRun,
+  waitsFor: "coordinator",
+  async run(cluster, { group, from, limit, dryRun }, caller) {
+    const configs = await describeConfigs(cluster, { type: ResourceType.GROUP, name: group });
+    const topic = configs.find(({ name }) => name === TOPIC_CONFIG)?.value ?? "";
+    if (topic === "") throw new OperationError("conflict", `group "${group}" has no ${TOPIC_CONFIG}`);
+    caller.demand(TopicRight.READ, topic);
+    caller.demand(GroupRight.READ, `${group}.redrive`);
+    const progress = new GroupAdmin(cluster, `${group}.redrive`);
+    const done = from === undefined ? await progress.committed() : [];
+    const points = await startingPoints(cluster, await partitionsOf(cluster, topic), from ?? { at: "start" });
+    const producer = dryRun ? null : new Producer(cluster, PRODUCER);
+    const redrive = new Redrive(cluster, { group, limit, caller, producer, progress });
+    let left = 0;
+    try {
+      for (const point of points) {
+        const offset = Number(done.find((one) => keyOf(one) === keyOf(point))?.offset ?? point.offset);
+        const begin = Math.max(point.startOffset, offset);
+        left += Math.max(0, point.endOffset - await redrive.run(point, begin, point.endOffset));
+      }
+    } finally {
+      producer?.abort();
+    }
+    return { topic, sent: redrive.sent, gone: redrive.gone, left };
+  },
+});
+
+type Content = Required<Pick<ProducerRecord, "key" | "value" | "headers">>;
+
+/** The place of a record that was given up, and what its letter has of it. */
+interface Letter extends TopicPartition {
+  readonly offset: number;
+  readonly copy: Content;
+}
+
+interface RedriveOptions {
+  readonly group: string;
+  readonly limit: number;
+  readonly caller: Caller;
+  /** Null in a dry run. */
+  readonly producer: Producer | null;
+  readonly progress: GroupAdmin;
+}
+
+class Redrive {
+  sent = 0;
+  gone = 0;
+  readonly #cluster: Cluster;
+  readonly #options: RedriveOptions;
+  /** The records that had a letter: after a change of leader, one may have two. */
+  readonly #seen = new Set<string>();
+  /** The last fetch from an original topic, by offset. */
+  #originals = { key: "", records: new Map<number, Content>() };
+
+  constructor(cluster: Cluster, options: RedriveOptions) {
+    this.#cluster = cluster;
+    this.#options = options;
+  }
+
+  /** Takes the letters of one partition until `end` or the limit. Returns the first offset that it has not read. */
+  async run({ topic, partition }: TopicPartition, begin: number, end: number): Promise<number> {
+    const { group, limit, producer, progress } = this.#options;
+    let next = begin;
+    while (next < end && this.#seen.size < limit) {
+      const fetched = await this.#fetch({ topic, partition }, next);
+      const letters: Letter[] = [];
+      next = Math.min(fetched.nextOffset, end);
+      for (const record of fetched.records()) {
+        if (record.offset >= end || this.#seen.size >= limit) {
+          next = Math.min(record.offset, end);
+          break;
+        }
+        const letter = letterOf(record, group);
+        if (letter === null || this.#seen.has(`${keyOf(letter)}@${letter.offset}`)) continue;
+        this.#seen.add(`${keyOf(letter)}@${letter.offset}`);
+        letters.push(letter);
+      }
+      for (const [original, ofTopic] of Map.groupBy(letters, (one) => one.topic)) {
+        await this.#send(original, ofTopic);
+      }
+      if (producer === null) continue;
+      const [result] = await progress.commit([{ topic, partition, offset: next }]);
+      mustSucceed(`store the position of the redrive of group "${group}"`, result!);
+    }
+    return next;
+  }
+
+  async #send(topic: string, letters: readonly Letter[]): Promise<void> {
+    const { caller, producer } = this.#options;
+    caller.demand(TopicRight.READ, topic);
+    caller.demand(TopicRight.WRITE, topic);
+    const count = await this.#partitionCount(topic);
+    const records: ProducerRecord[] = [];
+    for (const letter of letters) {
+      const content = letter.partition < count ? await this.#contentOf(letter) : null;
+      if (content === null) this.gone++;
+      else records.push({ ...content, partition: letter.partition });
+    }
+    if (producer !== null && records.length > 0) {
+      caller.noteChange();
+      await storeRecords(producer, topic, records);
+    }
+    this.sent += records.length;
+  }
+
+  async #partitionCount(topic: string): Promise<number> {
+    try {
+      return (await partitionsOf(this.#cluster, topic)).length;
+    } catch (error) {
+      if (error instanceof BrokerError && error.code === ErrorCode.UNKNOWN_TOPIC_OR_PARTITION) return 0;
+      throw error;
+    }
+  }
+
+  /** Only whole letters have the record's headers, and Kafka's default letters have nothing of it. */
+  async #contentOf(letter: Letter): Promise<Content | null> {
+    const { copy } = letter;
+    if (copy.headers.length > 0) return copy;
+    const original = await this.#original(letter);
+    if (copy.key === null && copy.value === null) return original;
+    return original !== null && isSameList(original.value ?? [], copy.value ?? []) ? original : copy;
+  }
+
+  async #original(letter: Letter): Promise<Content | null> {
+    const key = keyOf(letter);
+    if (this.#originals.key !== key || !this.#originals.records.has(letter.offset)) {
+      const records = new Map<number, Content>();
+      try {
+        const fetched = await this.#fetch(letter, letter.offset);
+        for (const record of fetched.records()) records.set(record.offset, contentOf(record));
+      } catch (error) {
+        if (!(error instanceof BrokerError) || error.code !== ErrorCode.OFFSET_OUT_OF_RANGE) throw error;
+      }
+      this.#originals = { key, records };
+    }
+    return this.#originals.records.get(letter.offset) ?? null;
+  }
+
+  /** At least one batch. */
+  async #fetch(place: TopicPartition, offset: number): Promise<FetchedRecords> {
+    const fetched = await fetchOnce(this.#cluster, place, { ...FETCH, offset });
+    if (!fetched.isEmpty) return fetched;
+    const code = offset < fetched.highWatermark ? ErrorCode.REQUEST_TIMED_OUT : ErrorCode.OFFSET_OUT_OF_RANGE;
+    throw new BrokerError(`read ${keyOf(place)} at offset ${offset}`, code);
+  }
+}
+
+/** Null for other records, and for the letters of other groups. A record's own headers come before the letter's. */
+function letterOf(record: FetchedRecord, group: string): Letter | null {
+  const { headers } = record;
+  const text = (name: string) => {
+    const value = headers.findLast(({ key }) => key === name)?.value ?? null;
+    return value === null ? "" : textOf(value) ?? "";
+  };
+  const [topic, partition, offset] = [
+    DeadLetterHeader.topic,
+    DeadLetterHeader.partition,
+    DeadLetterHeader.offset,
+  ]
+    .map(text);
+  if (text(DeadLetterHeader.group) !== group || !/^\d{1,9} \d{1,15}$/.test(`${partition} ${offset}`)) {
+    return null;
+  }
+  return { topic: topic!, partition: Number(partition), offset: Number(offset), copy: contentOf(record) };
+}
+
+/** A copy that outlives the cursor. */
+function contentOf({ key, value, headers }: FetchedRecord): Content {
+  return {
+    key: key?.slice() ?? null,
+    value: value?.slice() ?? null,
+    headers: headers.filter(({ key }) => !LETTER_HEADERS.has(key))
+      .map(({ key, value }) => ({ key, value: value?.slice() ?? null })),
+  };
+}

@@ -1,0 +1,55 @@
+/** The start offsets of share groups, which take the place of committed offsets. KIP-932, KIP-1226. */
+
+import { ErrorCode } from "../../protocol/error_codes.ts";
+import { describeShareGroupOffsets } from "../../protocol/messages/90_describe_share_group_offsets.ts";
+import { alterShareGroupOffsets } from "../../protocol/messages/91_alter_share_group_offsets.ts";
+import { mustSucceed } from "../errors.ts";
+import { requestTopics } from "../leaders.ts";
+import type { CoordinatorClient } from "./coordinator_client.ts";
+import type { CommitResult, CommittedOffset, OffsetToCommit } from "./group_offsets.ts";
+
+/** The type, and the protocol type, of a share group. */
+export const SHARE_PROTOCOL = "share";
+
+/** The start offsets with their lags, without the partitions that no worker has fetched from. */
+export async function fetchStartOffsets(
+  coordinator: CoordinatorClient,
+  groupId: string,
+): Promise<CommittedOffset[]> {
+  const { groups } = await coordinator.ask(describeShareGroupOffsets, {
+    groups: [{ groupId, topics: null }],
+  });
+  mustSucceed(`fetch the offsets of group "${groupId}"`, groups[0]!);
+  return groups[0]!.topics.flatMap(({ topicName: topic, partitions }) =>
+    partitions.filter(({ startOffset }) => startOffset >= 0).map((one) => ({
+      topic,
+      partition: one.partitionIndex,
+      offset: one.startOffset,
+      leaderEpoch: one.leaderEpoch,
+      metadata: "",
+      ...one.lag >= 0 && { lag: Number(one.lag) },
+    }))
+  );
+}
+
+/** Sets start offsets, and creates the group if there is none. An error of the group is the result of each offset. */
+export async function alterStartOffsets(
+  coordinator: CoordinatorClient,
+  groupId: string,
+  offsets: readonly OffsetToCommit[],
+): Promise<CommitResult[]> {
+  const topics = requestTopics(offsets, ({ partition, offset }) => ({
+    partitionIndex: partition,
+    startOffset: Number(offset),
+  }));
+  const { errorCode, responses } = await coordinator.ask(alterShareGroupOffsets, {
+    groupId,
+    topics: topics.map(({ name, partitions }) => ({ topicName: name, partitions })),
+  });
+  if (errorCode !== ErrorCode.NONE) {
+    return offsets.map(({ topic, partition }) => ({ topic, partition, errorCode }));
+  }
+  return responses.flatMap(({ topicName: topic, partitions }) =>
+    partitions.map(({ partitionIndex, errorCode }) => ({ topic, partition: partitionIndex, errorCode }))
+  );
+}

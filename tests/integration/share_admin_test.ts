@@ -1,0 +1,92 @@
+/** Share groups in `sluice group`, and the redrive of their dead letters. */
+
+import assert from "node:assert/strict";
+import { bootstrapOf, sharedBroker } from "../harness/broker.ts";
+import { runCommand } from "../harness/command.ts";
+import { becomes } from "../harness/eventually.ts";
+import { createTopic, freshTopic, readAll } from "../harness/requests.ts";
+import {
+  ACCEPT,
+  newQueue,
+  progressOf,
+  REJECT,
+  send,
+  SHARE_CONFIGS,
+  ShareMember,
+} from "../harness/share_member.ts";
+import { deleteBelow } from "../harness/tiered.ts";
+import { wireTests } from "../harness/wire_test_case.ts";
+
+const shared = sharedBroker({ configs: SHARE_CONFIGS });
+const test = wireTests(shared);
+const text = (bytes: Uint8Array | null) => bytes && new TextDecoder().decode(bytes);
+const run = (line: string, input = "") =>
+  runCommand(["group", ...line.split(" "), "-b", bootstrapOf(shared.address)], { input });
+
+async function group(line: string, input = ""): Promise<string> {
+  const { code, stdout, stderr } = await run(line, input);
+  assert.equal(code, 0, stderr);
+  return stdout;
+}
+
+test("a share group is listed, described, reset, exported, deleted and imported", async (client) => {
+  const queue = await newQueue(client);
+  const { groupId, topic } = queue;
+  const member = new ShareMember(client, queue);
+  await member.join();
+  await send(client, queue, 10);
+  await member.take();
+  await member.acknowledge([[0, 1, ACCEPT]]);
+  await member.acknowledge([[5, 7, ACCEPT]]);
+  assert.match(await group("list"), new RegExp(`^${groupId}\tStable\tshare\tshare\t1\t5$`, "m"));
+  const [{ members, partitions: [{ committedOffset, endOffset, lag }] }] = JSON.parse(
+    await group(`describe ${groupId} -o json`),
+  );
+  assert.deepEqual([committedOffset, endOffset, lag], [2, 10, 5]);
+  assert.deepEqual(members[0].assigned, [{ topic, partitions: [0] }]);
+  const reset = `reset ${groupId} --all-topics --to shift:2`;
+  assert.match((await run(reset)).stderr, /stop its consumers first/);
+  await member.close();
+  await member.heartbeat(-1);
+  assert.equal(await group(reset), `${topic}\t0\t2\t4\t6\t+2\n`);
+  const exported = await group(`export ${groupId}`);
+  await group(`delete ${groupId}`);
+  await group("import", exported);
+  await member.join();
+  assert.deepEqual(await member.take(), ["4-9#1"]);
+  await group(`reset readers --topic ${topic} --to end`);
+  assert.match((await run(`reset readers --share --all-topics --to end`)).stderr, /is not a share group/);
+});
+
+const kinds = {
+  "only say where the record is": [{}, ["k1 v1 own"], 1],
+  "have a copy": [{ "errors.deadletterqueue.copy.record.enable": true }, ["k0 v0", "k1 v1 own"], 0],
+  "are whole": [{ "errors.deadletterqueue.whole.record.enable": true }, ["k0 v0 own", "k1 v1 own"], 0],
+} as const;
+
+for (const [kind, [settings, expected, gone]] of Object.entries(kinds)) {
+  test(`a redrive sends each record back once, from letters that ${kind}`, async (client) => {
+    const letters = `dlq.${freshTopic()}`;
+    await createTopic(client, letters, { configs: { "errors.deadletterqueue.group.enable": "true" } });
+    const queue = await newQueue(client, { "errors.deadletterqueue.topic.name": letters, ...settings });
+    await send(client, { topic: letters }, ["no letter"]);
+    await send(client, queue, [0, 1].map((n) => ({ key: `k${n}`, value: `v${n}`, headers: [["own", "x"]] })));
+    const member = new ShareMember(client, queue);
+    await member.take();
+    await member.acknowledge([[0, 1, REJECT]]);
+    await becomes(async () => (await progressOf(client, queue))[1], 0);
+    await deleteBelow(client, queue.topic, 1);
+    const redrive = async (flags = "") => {
+      const { sent, gone, left } = JSON.parse(await group(`redrive ${queue.groupId} -o json${flags}`));
+      return [sent, gone, left];
+    };
+    assert.deepEqual(await redrive(" --dry-run"), [2 - gone, gone, 0]);
+    assert.deepEqual(await redrive(" --limit 1"), [1 - gone, gone, 1]);
+    assert.deepEqual(await redrive(), [1, 0, 0]);
+    assert.deepEqual(await redrive(), [0, 0, 0]);
+    assert.deepEqual(await redrive(" --dry-run --from earliest"), [2 - gone, gone, 0]);
+    const again = (await readAll(client, queue, 2))
+      .map(({ key, value, headers }) => [text(key), text(value), ...headers.map((one) => one.key)].join(" "));
+    assert.deepEqual(again, expected);
+  });
+}
