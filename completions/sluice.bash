@@ -41,8 +41,8 @@ __sluice_names() {
   local i options=()
   for ((i = 1; i < ${#typed[@]} - 1; i++)); do
     case ${typed[i]} in
-      -b | --bootstrap) options=(--bootstrap "${typed[i + 1]}") ;;
-      --bootstrap=*) options=("${typed[i]}") ;;
+      -b | --bootstrap | --context) options+=("${typed[i]}" "${typed[i + 1]}") ;;
+      --bootstrap=* | --context=*) options+=("${typed[i]}") ;;
     esac
   done
   sluice "$1" list --timeout 500ms "${options[@]}" 2>/dev/null | cut -f1
@@ -78,8 +78,8 @@ _sluice() {
   fi
   case $last:${typed[1]} in
     1:*) words="broker controller topic produce consume group schema config apply export user transaction acl quota cluster certificate log stream dashboard bench doctor context demo help completions --help --version" ;;
-    2:topic) words="create list describe producers clone alter delete trim accept-loss --help" ;;
-    2:group) words="list describe reset delete redrive export import --help" ;;
+    2:topic) words="create list describe producers clone analyze alter delete trim accept-loss --help" ;;
+    2:group) words="list describe reset delete redrive clone export import --help" ;;
     2:schema) words="list show register check compatibility mode delete export import --help" ;;
     2:config) words="list get set --help" ;;
     2:user) words="create list password delete --help" ;;
@@ -181,6 +181,7 @@ __sluice_words() {
         -o | --output) words="table json" ;;
         *) case $cur in
           -*) words="--internal --context -b --bootstrap --timeout --config --command-config --set --ca --user --password-file --cert -o --output --heads -h --help" ;;
+          *) names=$(__sluice_names topic) ;;
         esac ;;
       esac ;;
     "topic describe")
@@ -235,6 +236,24 @@ __sluice_words() {
           *) names=$(__sluice_names topic) ;;
         esac ;;
       esac ;;
+    "topic analyze")
+      case $prev in
+        --last) : ;;
+        --context) names=$(__sluice_names context) ;;
+        -b | --bootstrap) : ;;
+        --timeout) : ;;
+        --config | --command-config) : ;;
+        --set) : ;;
+        --ca) : ;;
+        --user) : ;;
+        --password-file) : ;;
+        --cert) : ;;
+        -o | --output) words="table json" ;;
+        *) case $cur in
+          -*) words="--last --context -b --bootstrap --timeout --config --command-config --set --ca --user --password-file --cert -o --output --heads -h --help" ;;
+          *) names=$(__sluice_names topic) ;;
+        esac ;;
+      esac ;;
     "topic alter")
       case $prev in
         -p | --partitions) : ;;
@@ -266,7 +285,7 @@ __sluice_words() {
         --password-file) : ;;
         --cert) : ;;
         *) case $cur in
-          -*) words="--if-exists --context -b --bootstrap --timeout --config --command-config --set --ca --user --password-file --cert -h --help" ;;
+          -*) words="--if-exists -y --yes --context -b --bootstrap --timeout --config --command-config --set --ca --user --password-file --cert -h --help" ;;
           *) names=$(__sluice_names topic) ;;
         esac ;;
       esac ;;
@@ -310,7 +329,7 @@ __sluice_words() {
     "produce "*)
       case $prev in
         -f | --file) : ;;
-        -o | --format) words="line json" ;;
+        -o | --format) words="line json csv" ;;
         -k | --key-separator) : ;;
         --null) : ;;
         -H | --header) : ;;
@@ -323,6 +342,13 @@ __sluice_words() {
         --acks) words="all -1 1 0" ;;
         -z | --compression) words="none gzip snappy lz4 zstd" ;;
         --rate) : ;;
+        --value) : ;;
+        --key) : ;;
+        --template) : ;;
+        -n | --count) : ;;
+        --key-column) : ;;
+        --json-column) : ;;
+        --delimiter) : ;;
         --context) names=$(__sluice_names context) ;;
         -b | --bootstrap) : ;;
         --timeout) : ;;
@@ -333,7 +359,7 @@ __sluice_words() {
         --password-file) : ;;
         --cert) : ;;
         *) case $cur in
-          -*) words="-f --file -o --format -k --key-separator --null --tombstone -H --header --schema --key-schema --message --key-message --registry -p --partition --acks -z --compression --transaction --rate --context -b --bootstrap --timeout --config --command-config --set --ca --user --password-file --cert -h --help" ;;
+          -*) words="-f --file -o --format -k --key-separator --null --tombstone -H --header --schema --key-schema --no-register --message --key-message --registry -p --partition --acks -z --compression --transaction --rate --value --key --whole --template -n --count --key-column --json-column --delimiter --context -b --bootstrap --timeout --config --command-config --set --ca --user --password-file --cert -h --help" ;;
           *) names=$(__sluice_names topic) ;;
         esac ;;
       esac ;;
@@ -363,7 +389,7 @@ __sluice_words() {
         --password-file) : ;;
         --cert) : ;;
         *) case $cur in
-          -*) words="--from --until -p --partition --filter -n --count -e --exit --committed --format -o --null --no-decode --key-as --value-as --registry -g --group --assignor --session-timeout --context -b --bootstrap --timeout --config --command-config --set --ca --user --password-file --cert -h --help" ;;
+          -*) words="--from --until -p --partition --filter -n --count -e --exit --committed --format -o --json-values --null --no-decode --key-as --value-as --registry -g --group --assignor --session-timeout --context -b --bootstrap --timeout --config --command-config --set --ca --user --password-file --cert -h --help" ;;
           *) names=$(__sluice_names topic) ;;
         esac ;;
       esac ;;
@@ -455,6 +481,23 @@ __sluice_words() {
           *) names=$(__sluice_names group) ;;
         esac ;;
       esac ;;
+    "group clone")
+      case $prev in
+        --to) : ;;
+        --context) names=$(__sluice_names context) ;;
+        -b | --bootstrap) : ;;
+        --timeout) : ;;
+        --config | --command-config) : ;;
+        --set) : ;;
+        --ca) : ;;
+        --user) : ;;
+        --password-file) : ;;
+        --cert) : ;;
+        *) case $cur in
+          -*) words="--to --context -b --bootstrap --timeout --config --command-config --set --ca --user --password-file --cert -h --help" ;;
+          *) names=$(__sluice_names group) ;;
+        esac ;;
+      esac ;;
     "group export")
       case $prev in
         --context) names=$(__sluice_names context) ;;
@@ -522,7 +565,7 @@ __sluice_words() {
         -o | --output) words="table json" ;;
         *) case $cur in
           -*) words="--version --id --registry --context -b --bootstrap --timeout --config --command-config --set --ca --user --password-file --cert -o --output --heads -h --help" ;;
-          *) : ;;
+          *) names=$(__sluice_names schema) ;;
         esac ;;
       esac ;;
     "schema register")
@@ -579,7 +622,7 @@ __sluice_words() {
         -o | --output) words="table json" ;;
         *) case $cur in
           -*) words="--to --unset --registry --context -b --bootstrap --timeout --config --command-config --set --ca --user --password-file --cert -o --output --heads -h --help" ;;
-          *) : ;;
+          *) names=$(__sluice_names schema) ;;
         esac ;;
       esac ;;
     "schema mode")
@@ -598,7 +641,7 @@ __sluice_words() {
         -o | --output) words="table json" ;;
         *) case $cur in
           -*) words="--to --unset --force --registry --context -b --bootstrap --timeout --config --command-config --set --ca --user --password-file --cert -o --output --heads -h --help" ;;
-          *) : ;;
+          *) names=$(__sluice_names schema) ;;
         esac ;;
       esac ;;
     "schema delete")
@@ -616,7 +659,7 @@ __sluice_words() {
         --cert) : ;;
         *) case $cur in
           -*) words="--version --permanent --registry --context -b --bootstrap --timeout --config --command-config --set --ca --user --password-file --cert -h --help" ;;
-          *) : ;;
+          *) names=$(__sluice_names schema) ;;
         esac ;;
       esac ;;
     "schema export")
@@ -1383,7 +1426,7 @@ __sluice_words() {
         --cert) : ;;
         *) case $cur in
           -*) words="-n --last -f --follow --context -b --bootstrap --timeout --config --command-config --set --ca --user --password-file --cert -h --help" ;;
-          *) : ;;
+          *) names=$(__sluice_names stream) ;;
         esac ;;
       esac ;;
     "stream pause")
@@ -1399,7 +1442,7 @@ __sluice_words() {
         --cert) : ;;
         *) case $cur in
           -*) words="--context -b --bootstrap --timeout --config --command-config --set --ca --user --password-file --cert -h --help" ;;
-          *) : ;;
+          *) names=$(__sluice_names stream) ;;
         esac ;;
       esac ;;
     "stream resume")
@@ -1415,7 +1458,7 @@ __sluice_words() {
         --cert) : ;;
         *) case $cur in
           -*) words="--context -b --bootstrap --timeout --config --command-config --set --ca --user --password-file --cert -h --help" ;;
-          *) : ;;
+          *) names=$(__sluice_names stream) ;;
         esac ;;
       esac ;;
     "stream remove")
@@ -1431,7 +1474,7 @@ __sluice_words() {
         --cert) : ;;
         *) case $cur in
           -*) words="--context -b --bootstrap --timeout --config --command-config --set --ca --user --password-file --cert -h --help" ;;
-          *) : ;;
+          *) names=$(__sluice_names stream) ;;
         esac ;;
       esac ;;
     "dashboard "*)

@@ -43,6 +43,14 @@ async function codecs({ run }: Bench): Promise<void> {
   assert.equal(await run("consume codecs --from start --exit"), names.map(lineOf).join(""));
 }
 
+async function clusterFileAndCsv({ session, run }: Bench): Promise<void> {
+  session.write("cluster.yaml", "topics:\n  rows: { configs: { retention.ms: 1d } }\n");
+  await run("apply cluster.yaml");
+  assert.match(await run("export --only topics"), /retention.ms: 86400000/);
+  await run("produce rows --format csv", "id;name\n7;tea\n");
+  assert.equal(await run("consume rows --from start --exit"), '{"id":"7","name":"tea"}\n');
+}
+
 async function groupAndTransaction({ run }: Bench): Promise<void> {
   await run("produce bills --transaction", "one\ntwo\n");
   assert.equal(await run("consume bills --group billing --committed --from start -n 1"), "one\n");
@@ -169,6 +177,7 @@ async function coresWithTlsAndLogin({ session }: Bench): Promise<void> {
 
 export const FEATURES: Readonly<Record<string, (bench: Bench) => Promise<void>>> = {
   "records with each codec": codecs,
+  "a cluster file and CSV": clusterFileAndCsv,
   "a group and a transaction": groupAndTransaction,
   "Avro, JSON Schema and Protobuf": registry,
   "a folder as store": folderAsStore,

@@ -3,8 +3,8 @@
  * configs on the command line, and short flags for the most common ones.
  */
 
-import { ClientConfig, type ClientConfigName } from "../config/client_config.ts";
-import { parseProperties } from "../config/properties_file.ts";
+import { ClientConfig, type ClientConfigName, isSecretConfig } from "../config/client_config.ts";
+import { parseProperties, withoutQuotes } from "../config/properties_file.ts";
 import { messageOf, UsageError } from "../core/errors.ts";
 import type { Network } from "../platform/network.ts";
 import { secureNetwork } from "../platform/secure_network.ts";
@@ -55,6 +55,10 @@ export async function accessOf(options: AccessOptions, context: CliContext): Pro
 
 async function clientConfig(options: AccessOptions, context: CliContext): Promise<ClientConfig> {
   const config = new ClientConfig(clientSettings(options, context));
+  const file = options.clientConfig;
+  for (const warning of file === undefined ? [] : fileSettings(file, context).warnings) {
+    await sayLine(context, `${file}: ${warning}`);
+  }
   if (config.unused.length > 0) {
     await sayLine(
       context,
@@ -74,7 +78,7 @@ export function clientSettings(options: AccessOptions, context: CliContext): Map
     flags.push(["ssl.truststore.location", cert]);
   }
   if (user !== undefined) flags.push(["sasl.jaas.config", jaasOfUser(user)]);
-  const all = [...file === undefined ? [] : fileSettings(file, context), ...set, ...flags];
+  const all = [...file === undefined ? [] : fileSettings(file, context).entries, ...set, ...flags];
   return new Map(all.filter(([name]) => options.isOwnConfig?.(name) !== true));
 }
 
@@ -83,9 +87,9 @@ function holdsAuthority(path: string, { platform: { disk } }: CliContext): boole
   return disk.exists(path) && pemContent(readTextFile(disk, path)).certificates.length > 1;
 }
 
-function fileSettings(path: string, { platform }: CliContext): Map<string, string> {
+function fileSettings(path: string, { platform }: CliContext) {
   try {
-    return parseProperties(readTextFile(platform.disk, path));
+    return withoutQuotes(parseProperties(readTextFile(platform.disk, path)), isSecretConfig);
   } catch (error) {
     throw new UsageError(`the client configs of ${path} cannot be read: ${messageOf(error)}`);
   }
@@ -95,7 +99,8 @@ function fileSettings(path: string, { platform }: CliContext): Map<string, strin
 function protocolOf(config: ClientConfig): string {
   if (config.has("security.protocol")) return config.get("security.protocol").toUpperCase();
   const stores = ["ssl.truststore.location", "ssl.truststore.certificates", "ssl.keystore.location"] as const;
-  const hasTls = stores.some((name) => config.has(name));
-  if (!config.has("sasl.jaas.config")) return hasTls ? "SSL" : "PLAINTEXT";
+  const hasTls = config.isMskIam || stores.some((name) => config.has(name));
+  const logins = ["sasl.jaas.config", "sasl.oauthbearer.token.command"] as const;
+  if (!config.isMskIam && !logins.some((name) => config.has(name))) return hasTls ? "SSL" : "PLAINTEXT";
   return hasTls ? "SASL_SSL" : "SASL_PLAINTEXT";
 }

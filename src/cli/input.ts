@@ -6,8 +6,8 @@ import { isFields, parseExact } from "../core/exact_json.ts";
 import { notJson } from "../core/text_file.ts";
 import type { CliContext } from "./context.ts";
 import { message, option, optional, string } from "./options.ts";
-import { withoutMark } from "./shared/records/byte_order_mark.ts";
-import { type ByteSource, LineReader, TOO_LONG } from "./shared/records/lines.ts";
+import { jsonLines } from "./shared/records/json_lines.ts";
+import { type ByteSource, chunksOf, type Line, TOO_LONG } from "./shared/records/lines.ts";
 
 export const fileFlag = optional(option("-f", "--file", string({ metavar: "FILE" }), {
   description: message`Read a file instead of standard input.`,
@@ -37,8 +37,6 @@ export function openSource(file: string | undefined, { process, platform }: CliC
   };
 }
 
-const CHUNK_BYTES = 65_536;
-
 /** All of a file, or of standard input for "-" and without a name. Throws {@link UsageError} for more than `maxBytes`. */
 export async function readAll(
   file: string | undefined,
@@ -47,18 +45,20 @@ export async function readAll(
 ): Promise<Uint8Array> {
   const source = openSource(file, context);
   try {
-    return await bytesOf(source, maxBytes);
+    const bytes = await bytesOf(source, maxBytes);
+    if (bytes === TOO_LONG) throw new UsageError(`the input exceeds the limit of ${maxBytes} bytes`);
+    return bytes;
   } finally {
     source.close();
   }
 }
 
-async function bytesOf(source: ByteSource, maxBytes: number): Promise<Uint8Array> {
-  const writer = new ByteWriter(CHUNK_BYTES);
-  const chunk = new Uint8Array(CHUNK_BYTES);
-  for (let count = await source.read(chunk); count > 0; count = await source.read(chunk)) {
-    writer.writeRaw(chunk.subarray(0, count));
-    if (writer.length > maxBytes) throw new UsageError(`the input exceeds the limit of ${maxBytes} bytes`);
+/** All bytes of a source, unless it has more than `maxBytes`. */
+export async function bytesOf(source: ByteSource, maxBytes: number): Promise<Uint8Array | typeof TOO_LONG> {
+  const writer = new ByteWriter(4_096);
+  for await (const chunk of chunksOf(source)) {
+    writer.writeRaw(chunk);
+    if (writer.length > maxBytes) return TOO_LONG;
   }
   return writer.toBytes();
 }
@@ -77,20 +77,20 @@ export interface ImportFormat<T> {
   parse(fields: Readonly<Record<string, unknown>>): T | null;
 }
 
-/** Reads what an export has printed: a JSON object on each line. Throws {@link UsageError} for everything else. */
+/** Reads what an export has printed: JSON objects. Throws {@link UsageError} for everything else. */
 export async function readImport<T>(
   file: string | undefined,
   context: CliContext,
   { what, fields, parse }: ImportFormat<T>,
 ): Promise<T[]> {
   const source = openSource(file, context);
-  const lines = new LineReader(withoutMark(source, { isJson: true }), MAX_LINE_BYTES);
+  const lines = jsonLines(source, MAX_LINE_BYTES);
   const found: T[] = [];
   let number = 0;
   try {
     while (await lines.fill()) {
       for (let line = lines.next(); line !== undefined; line = lines.next()) {
-        const where = `line ${++number}`;
+        const where = `${lines.unit} ${++number}`;
         const value = jsonIn(line, where);
         if (value === undefined) continue;
         const one = isFields(value) ? parse(value) : null;
@@ -108,7 +108,8 @@ export async function readImport<T>(
 }
 
 /** Undefined for an empty line. */
-function jsonIn(line: Uint8Array | typeof TOO_LONG, where: string): unknown {
+function jsonIn(line: Line, where: string): unknown {
+  if (line instanceof UsageError) throw new UsageError(`${where}: ${line.message}`);
   if (line === TOO_LONG) throw new UsageError(`${where} has more than ${MAX_LINE_BYTES} bytes`);
   const text = textOf(line);
   if (text === null) throw new UsageError(`${where} is not UTF-8`);

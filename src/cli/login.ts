@@ -6,6 +6,7 @@ import type { ClientLogin } from "../security/sasl/client_login.ts";
 import { type JaasEntry, parseJaas } from "../security/sasl/jaas.ts";
 import { configuredLogin, passwordOf } from "../security/sasl/login_choice.ts";
 import { isSaslMechanism, SASL_MECHANISMS } from "../security/sasl/mechanisms.ts";
+import { bearerLogin } from "../security/sasl/oauth_login.ts";
 import { OfferedLogin } from "../security/sasl/offered_login.ts";
 import type { AccessOptions } from "./access_flags.ts";
 import type { CliContext } from "./context.ts";
@@ -37,8 +38,19 @@ export async function loginOf(
   isEncrypted: boolean,
 ): Promise<ClientLogin> {
   const { platform } = context;
-  const jaas = await jaasWithPassword(config, options, context);
+  if (config.isMskIam) return (await import("./msk_login.ts")).mskLogin(config, context);
   const mechanism = config.has("sasl.mechanism") ? config.get("sasl.mechanism") : null;
+  const command = config.get("sasl.oauthbearer.token.command");
+  if (command !== null) {
+    if ((mechanism ?? "OAUTHBEARER") !== "OAUTHBEARER" || options.user !== undefined) {
+      throw new UsageError(
+        "sasl.oauthbearer.token.command requires the mechanism OAUTHBEARER, and no --user",
+      );
+    }
+    const { outputOf } = await import("../platform/adapters/shell_output.ts");
+    return bearerLogin(() => outputOf(command), platform);
+  }
+  const jaas = await jaasWithPassword(config, options, context);
   const who = passwordOf(jaas);
   if (mechanism === null && who !== null) return new OfferedLogin(who, { platform, isEncrypted });
   const tokens = {

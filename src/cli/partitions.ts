@@ -7,7 +7,8 @@ import { messageOf, UsageError } from "../core/errors.ts";
 import { CommandError } from "./exit.ts";
 
 /**
- * The topics, with those that match in place of each pattern: a regular expression that begins with `^`. Throws
+ * The topics, with those that match in place of each pattern: a regular expression that begins with `^`, or a name
+ * with `*` or `?`. Throws
  * {@link CommandError} when there are none, unless they may come later.
  */
 export async function matchingTopics(
@@ -19,18 +20,20 @@ export async function matchingTopics(
   const names = (await listTopics(cluster)).filter((one) => !one.isInternal).map((one) => one.name);
   return wanted.flatMap((text) => {
     if (!isPattern(text)) return [text];
-    const pattern = regularExpression(text);
-    const found = names.filter((name) => pattern.test(name));
+    const found = names.filter(matcherOf(text));
     if (found.length === 0 && !mayCome) throw new CommandError(`no topic matches "${text}"`);
     return found;
   });
 }
 
-export const isPattern = (text: string) => text.startsWith("^");
+export const isPattern = (text: string) => /^\^|[*?]/.test(text);
 
-function regularExpression(text: string): RegExp {
+/** The test for the names that a pattern or a plain name stands for. Throws {@link UsageError}. */
+export function matcherOf(text: string): (name: string) => boolean {
+  const ofWildcards = () => text.replace(/[^\w*?-]/g, "\\$&").replace(/\*+/g, ".*").replaceAll("?", ".");
   try {
-    return new RegExp(text);
+    const pattern = new RegExp(text.startsWith("^") ? text : `^${ofWildcards()}$`);
+    return (name) => pattern.test(name);
   } catch (error) {
     throw new UsageError(`invalid regular expression "${text}": ${messageOf(error)}`);
   }

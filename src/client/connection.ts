@@ -175,7 +175,7 @@ export class ClientConnection {
       const known = this.versionsOf(api);
       if (known === undefined) return Promise.reject(new NotServedError(api.name, this.address));
       return this.#send(api, known.max, request, { timeoutMs });
-    });
+    }, this.address);
     if (sessionMs <= 0 || this.closed) return;
     this.#renewal = this.#options.timers.after(sessionMs * RENEWED_AFTER, () => {
       this.#renewing = this.#logIn(login).then(() => void (this.#renewing = null));

@@ -16,14 +16,14 @@ export type SendFirst = <A extends Api>(
 ) => Promise<Decoded<A["response"]>>;
 
 /** Resolves with the lifetime of the login, in milliseconds; 0 for ever. Rejects with {@link BrokerError}. */
-export async function logIn(login: ClientLogin, send: SendFirst): Promise<number> {
+export async function logIn(login: ClientLogin, send: SendFirst, server?: Address): Promise<number> {
   const { mechanism } = login;
   const { errorCode, mechanisms } = await send(saslHandshake, { mechanism });
   if (errorCode === ErrorCode.UNSUPPORTED_SASL_MECHANISM) {
     throw new MechanismError({ mechanism, offered: mechanisms });
   }
   if (errorCode !== ErrorCode.NONE) throw new BrokerError(ACTION, errorCode, reasonOf(errorCode));
-  const exchange = await attempt(() => login.begin());
+  const exchange = await attempt(() => login.begin(server));
   let said: Uint8Array | null = null;
   let sessionMs = 0;
   for (;;) {

@@ -29,11 +29,15 @@ const clientTable = {
     },
   ),
   "sasl.jaas.config": ofLogins["sasl.jaas.config"],
-  "sasl.mechanism": text("How to log in: PLAIN, SCRAM-SHA-256, SCRAM-SHA-512 or OAUTHBEARER.", "GSSAPI"),
+  "sasl.mechanism": text(
+    "How to log in: PLAIN, SCRAM-SHA-256, SCRAM-SHA-512, OAUTHBEARER or AWS_MSK_IAM.",
+    "GSSAPI",
+  ),
   "sasl.oauthbearer.client.credentials.client.id": ofLogins["sasl.oauthbearer.client.credentials.client.id"],
   "sasl.oauthbearer.client.credentials.client.secret":
     ofLogins["sasl.oauthbearer.client.credentials.client.secret"],
   "sasl.oauthbearer.scope": ofLogins["sasl.oauthbearer.scope"],
+  "sasl.oauthbearer.token.command": text("A shell command that prints a token for OAUTHBEARER.", null),
   "sasl.oauthbearer.token.endpoint.url": ofLogins["sasl.oauthbearer.token.endpoint.url"],
   "ssl.cipher.suites": ofNodes["ssl.cipher.suites"],
   "ssl.enabled.protocols": ofNodes["ssl.enabled.protocols"],
@@ -54,7 +58,13 @@ const clientTable = {
 export type ClientConfigName = keyof typeof clientTable;
 export type ClientValues = { readonly [Name in ClientConfigName]: ValueOf<(typeof clientTable)[Name]> };
 
+export function isSecretConfig(name: string): boolean {
+  return definitionIn(clientTable as Table, name)?.type === "password";
+}
+
 export class ClientConfig {
+  /** Whether a callback handler of Amazon's library for MSK is named. */
+  #hasMskHandler = false;
   readonly #settings = new Map<string, string>();
   /** Names that are not in the table: producer and consumer configs in a shared file. */
   readonly unused: string[] = [];
@@ -72,10 +82,20 @@ export class ClientConfig {
         this.#settings.set(name, text);
         continue;
       }
+      if (name.endsWith(".callback.handler.class") && text.startsWith("software.amazon.msk.auth.iam.")) {
+        this.#hasMskHandler = true;
+        continue;
+      }
       const near = nearest(name, Object.keys(clientTable));
       if (near !== null) throw new UsageError(`${name}: unknown client config; did you mean ${near}?`);
       this.unused.push(name);
     }
+  }
+
+  /** Whether the login is that of Amazon MSK with IAM, in either form that Java clients configure. */
+  get isMskIam(): boolean {
+    const mechanism = this.get("sasl.mechanism");
+    return mechanism === "AWS_MSK_IAM" || (mechanism === "OAUTHBEARER" && this.#hasMskHandler);
   }
 
   has(name: ClientConfigName): boolean {

@@ -15,6 +15,7 @@ import { imageSettings } from "./image_variables.ts";
 import { jaasFileSettings } from "./jaas_file.ts";
 import { baseName } from "./listener_prefix.ts";
 import { withoutPluginStorage } from "./plugin_storage.ts";
+import { withoutQuotes } from "./properties_file.ts";
 import { nearest } from "./suggest.ts";
 import { brokerTable, definitionIn, sameMeaning, topicTable } from "./table.ts";
 import { formatValue } from "./values.ts";
@@ -175,7 +176,11 @@ export async function loadConfig(sources: ConfigSources = {}): Promise<LoadedCon
   let hasListeners = false;
   if (file !== undefined) {
     const { entries: written, isKafkas } = await readConfigFile(file);
-    const entries = withVariables(written, sources);
+    const unquoted = isKafkas
+      ? withoutQuotes(written, mayHaveQuotes(sources))
+      : { entries: written, warnings: [] };
+    layers.warnings.push(...unquoted.warnings);
+    const entries = withVariables(unquoted.entries, sources);
     hasListeners = entries.has("listeners");
     refuseZooKeeper(file.name, entries);
     layers.add("file", entries, isKafkas ? "warn" : "refuse");
@@ -205,6 +210,21 @@ export async function loadConfig(sources: ConfigSources = {}): Promise<LoadedCon
   }
   if (layers.problems.length > 0) throw new UsageError(layers.problems.join("\n"));
   return { config: new BrokerConfig(layers.settings), warnings: layers.warnings, notes };
+}
+
+/** A password may have quotes, and so may a directory in which an earlier start has stored data. */
+function mayHaveQuotes({ readFile }: ConfigSources) {
+  const hasData = (directory: string) => {
+    try {
+      return readFile?.(`${directory.trim()}/meta.properties`) !== undefined;
+    } catch {
+      return false;
+    }
+  };
+  return (name: string, value: string) =>
+    /(^|\.)log\.dirs?$/.test(name)
+      ? value.split(",").some(hasData)
+      : definitionIn(brokerTable, baseName(name))?.type === "password";
 }
 
 /** Such a broker had its metadata in ZooKeeper. Without it the node would start another, empty cluster. */

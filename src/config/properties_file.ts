@@ -50,3 +50,25 @@ export function parseProperties(text: string): Map<string, string> {
   }
   return found;
 }
+
+/**
+ * Removes the quotes that people put around whole values as in a shell; Java keeps them. Where `mayHaveQuotes` says that
+ * they can be meant, as in a password, the value stays and gets a warning.
+ */
+export function withoutQuotes(
+  entries: ReadonlyMap<string, string>,
+  mayHaveQuotes: (name: string, value: string) => boolean,
+): { readonly entries: Map<string, string>; readonly warnings: string[] } {
+  const result = { entries: new Map(entries), warnings: [] as string[] };
+  for (const [name, value] of entries) {
+    const [, quote, inner] = /^(["'])(.*)\1\s*$/s.exec(value) ?? [];
+    // A JAAS line has quotes of its own, and never begins with one.
+    const isJaas = name.endsWith("sasl.jaas.config");
+    if (inner === undefined || (inner.includes(quote!) && !isJaas)) continue;
+    if (isJaas || !mayHaveQuotes(name, value.trim())) result.entries.set(name, inner);
+    else {result.warnings.push(
+        `${name}: the quotes are part of the value, as in Java; remove them unless you mean that`,
+      );}
+  }
+  return result;
+}

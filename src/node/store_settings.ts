@@ -21,7 +21,8 @@ export function storeSettings(config: BrokerConfig): Omit<StoreSettings, "url"> 
   };
 }
 
-function credentialSources(config: BrokerConfig): CredentialSources {
+/** Where the credentials of AWS come from. */
+export function credentialSources(config: BrokerConfig): CredentialSources {
   const accessKeyId = config.get("remote.storage.access.key.id");
   const secretAccessKey = config.get("remote.storage.secret.access.key");
   const sessionToken = config.get("remote.storage.session.token") ?? undefined;

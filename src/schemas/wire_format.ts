@@ -3,9 +3,9 @@
  * path to the message type follows the id in both cases.
  */
 
-import { concatenate } from "../core/bytes.ts";
+import { ByteReader, concatenate } from "../core/bytes.ts";
 import { javaUuid } from "../core/uuid.ts";
-import { type Schema, SchemaError } from "./schema.ts";
+import { type Schema, SchemaError, type SchemaType } from "./schema.ts";
 
 /** Data with the id of their schema. */
 export type RecordPart = "key" | "value";
@@ -84,6 +84,14 @@ export function dataEncoderOf(schema: Schema, message?: string): Encode {
 
 export function withId(id: number, data: Uint8Array): Uint8Array {
   return concatenate([Uint8Array.of(ID, id >>> 24, id >>> 16, id >>> 8, id), data]);
+}
+
+/** The data as programs without a registry write them: Protobuf loses the indexes of its message in front. */
+export function bareData(type: SchemaType, data: Uint8Array): Uint8Array {
+  if (type !== "PROTOBUF") return data;
+  const reader = new ByteReader(data);
+  for (let count = reader.readVarint(); count > 0; count--) reader.readVarint();
+  return data.slice(reader.position);
 }
 
 function idIn(bytes: Uint8Array): number {

@@ -151,7 +151,7 @@ Deno.test("a file is applied once, refused as a whole, pruned on request, and ex
       );
       assert.match(
         (await run("apply", file, "--prune")).stderr,
-        /add --yes to delete 3 topics, 3 schemas, 5 acls/,
+        /add --yes to change 1 topic and delete 3 topics, 3 schemas, 5 acls/,
       );
       await done("apply", file, "--prune", "--yes");
       assert.equal(

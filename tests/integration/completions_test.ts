@@ -28,6 +28,9 @@ const stub = `#!/bin/sh
 case "$*" in
   "topic list"*) printf 'orders\\t3\\t1\\t0\\npayments\\t1\\t1\\t0\\n' ;;
   "context list") printf '*\\tproduction\\tkafka-1:9092\\n\\ttrial\\tkafka-2:9092\\n' ;;
+  "schema list"*"--context trial") printf 'bills-value\\t1\\t1\\tAVRO\\n' ;;
+  "schema list"*) printf 'orders-value\\t1\\t1\\tAVRO\\n' ;;
+  "stream list"*) printf 'large\\trunning\\n' ;;
   "user list"*) printf 'alice\\tSCRAM-SHA-256\\n' ;;
   "group list"*) cat <<'END'
 ${groups.map((name) => `${name}\tStable\tconsumer\tclassic\t1`).join("\n")}
@@ -44,6 +47,10 @@ const cases: readonly (readonly [line: string, wanted: readonly string[], unwant
   ["sluice broker --log-level ", ["debug", "warning"], ["json"]],
   ["sluice consume ", ["orders", "payments"], ["create"]],
   ["sluice context use ", ["production", "trial"], ["orders"]],
+  ["sluice topic list --context ", ["production", "trial"], ["orders"]],
+  ["sluice schema show ", ["orders-value"], ["orders"]],
+  ["sluice schema show --context trial ", ["bills-value"], ["orders-value"]],
+  ["sluice stream pause ", ["large"], ["orders"]],
   ["sluice user delete ", ["alice"], ["orders"]],
   ["sluice completions ", ["bash", "fish", "zsh"], ["orders"]],
 ];

@@ -1,6 +1,18 @@
 /** The values of a cluster file with their lines, so that each error names its place. */
 
-import { type Document, isAlias, isMap, isNode, isScalar, isSeq, LineCounter, parseDocument } from "yaml";
+import {
+  type Alias,
+  type Document,
+  isAlias,
+  isMap,
+  isNode,
+  isScalar,
+  isSeq,
+  LineCounter,
+  type Node,
+  parseDocument,
+  visit,
+} from "yaml";
 import { nearest } from "../../config/suggest.ts";
 import { UsageError } from "../../core/errors.ts";
 import { OperationError } from "../operation.ts";
@@ -8,7 +20,8 @@ import { InvalidValue, type Schema } from "../schema.ts";
 
 interface Source {
   readonly name: string;
-  readonly document: Document;
+  /** The node that each alias stands for. */
+  readonly aliases: ReadonlyMap<Alias, Node | undefined>;
   /** Null when the text was generated from an object. */
   readonly lines: LineCounter | null;
 }
@@ -27,7 +40,7 @@ export class Field {
 
   private constructor(source: Source, node: unknown, path: string, offset: number) {
     this.#source = source;
-    this.#node = isAlias(node) ? node.resolve(source.document) : node;
+    this.#node = isAlias(node) ? source.aliases.get(node) : node;
     this.#path = path;
     this.#offset = offset;
     if (isAlias(node) && this.#node === undefined) {
@@ -42,7 +55,7 @@ export class Field {
     const text = typeof content === "string" ? content.replace(/\r\n?/g, "\n") : JSON.stringify(content);
     // The parser's own check of the keys compares each with all others.
     const document = parseDocument(text, { lineCounter: lines, prettyErrors: false, uniqueKeys: false });
-    const source = { name, document, lines: typeof content === "string" ? lines : null };
+    const source = { name, aliases: aliasesOf(document), lines: typeof content === "string" ? lines : null };
     const [problem] = [...document.errors, ...document.warnings];
     if (problem === undefined) return new Field(source, document.contents, "", 0);
     // After a colon or a quote, the parser's messages repeat the text.
@@ -168,4 +181,15 @@ export class Field {
   #child(node: unknown, path: string, at: unknown): Field {
     return new Field(this.#source, node, path, (isNode(at) ? at.range?.[0] : undefined) ?? this.#offset);
   }
+}
+
+/** In one pass: the library walks the whole document for each alias. */
+function aliasesOf(document: Document): Map<Alias, Node | undefined> {
+  const anchors = new Map<string, Node>();
+  const aliases = new Map<Alias, Node | undefined>();
+  visit(document, {
+    Alias: (_, alias) => void aliases.set(alias, anchors.get(alias.source)),
+    Value: (_, node) => void (node.anchor !== undefined && anchors.set(node.anchor, node)),
+  });
+  return aliases;
 }

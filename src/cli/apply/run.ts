@@ -63,19 +63,23 @@ export async function runApply(options: ApplyOptions, context: CliContext): Prom
     const steps = await plan({ ...target, prune, resetSecrets, hasPassword });
     const changes = steps.flatMap((one) => one.changes);
     if (options.plan) return await printChanges(changes, context);
-    if (prune && !options.yes) await confirmDeletions(changes, context);
+    if (prune && !options.yes) await confirmPruning(changes, context);
     await runSteps(steps, context);
   });
 }
 
-async function confirmDeletions(changes: readonly Change[], context: CliContext): Promise<void> {
-  const deletions = changes.filter(({ action }) => action === "delete");
-  if (deletions.length === 0) return;
-  for (const { kind, name, details } of deletions) await sayLine(context, [kind, name, ...details].join(" "));
-  const kinds = [...Map.groupBy(deletions, ({ kind }) => kind)].map(([kind, all]) =>
-    counted(all.length, kind)
-  );
-  await confirm(`delete ${kinds.join(", ")}`, context);
+/** Changes are included, because a config that is reset may shorten the retention. */
+async function confirmPruning(changes: readonly Change[], context: CliContext): Promise<void> {
+  const risky = changes.filter(({ action }) => action !== "create");
+  if (risky.length === 0) return;
+  for (const { action, kind, name, details } of risky) {
+    await sayLine(context, `${action} ${kind} ${name} ${details.join(", ")}`.trimEnd());
+  }
+  const counts = [...Map.groupBy(risky, ({ action }) => action)].map(([action, same]) => {
+    const kinds = [...Map.groupBy(same, ({ kind }) => kind)].map(([kind, all]) => counted(all.length, kind));
+    return `${action} ${kinds.join(", ")}`;
+  });
+  await confirm(counts.join(" and "), context);
 }
 
 /** Prints the changes that were made, also when a later one fails. */

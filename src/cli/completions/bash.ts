@@ -51,8 +51,8 @@ __sluice_names() {
   local i options=()
   for ((i = 1; i < \${#typed[@]} - 1; i++)); do
     case \${typed[i]} in
-      -b | --bootstrap) options=(--bootstrap "\${typed[i + 1]}") ;;
-      --bootstrap=*) options=("\${typed[i]}") ;;
+      -b | --bootstrap | --context) options+=("\${typed[i]}" "\${typed[i + 1]}") ;;
+      --bootstrap=* | --context=*) options+=("\${typed[i]}") ;;
     esac
   done
   sluice "$1" list --timeout 500ms "\${options[@]}" 2>/dev/null | cut -f1

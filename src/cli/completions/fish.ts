@@ -31,9 +31,9 @@ function __sluice_names
     end
     set -l words (commandline -opc)
     set -l options
-    for option in -b --bootstrap
+    for option in -b --bootstrap --context
         if set -l at (contains -i -- $option $words)
-            set options --bootstrap $words[$(math $at + 1)]
+            set -a options $option $words[$(math $at + 1)]
         end
     end
     sluice $argv[1] list --timeout 500ms $options 2>/dev/null | string split -f1 \\t

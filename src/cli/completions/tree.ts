@@ -18,6 +18,8 @@ const LISTED: Readonly<Record<string, string>> = {
   TRANSACTION: "transaction",
   USER: "user",
   CONTEXT: "context",
+  SUBJECT: "schema",
+  PROGRAM: "stream",
 };
 
 export interface WordOption {

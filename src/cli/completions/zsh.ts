@@ -30,6 +30,8 @@ _sluice_names() {
   fi
   local at=$words[(I)(-b|--bootstrap)]
   ((at)) && options=(--bootstrap "\${(Q)words[at + 1]}")
+  at=$words[(I)--context]
+  ((at)) && options+=(--context "\${(Q)words[at + 1]}")
   names=(\${(f)"$(sluice $argv[-1] list --timeout 500ms $options 2>/dev/null | cut -f1)"})
   compadd -a names
 }

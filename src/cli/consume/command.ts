@@ -53,6 +53,10 @@ const flags = {
     description:
       message`Short for --format. As in kcat and rpk, it also accepts a position: start, end, an offset, -N, s@TIME (start) or e@TIME (stop).`,
   })),
+  jsonValues: toggle(
+    "--json-values",
+    message`With --format json, print values that are JSON objects, arrays, numbers or booleans as JSON instead of as text.`,
+  ),
   nullMarker: withDefault(
     option("--null", string({ metavar: "TEXT" }), {
       description: message`The text to print for a null key or value (default: empty).`,

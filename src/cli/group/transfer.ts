@@ -1,5 +1,6 @@
-/** `sluice group export` and `sluice group import`: the positions of groups as lines of JSON. */
+/** `sluice group export`, `import` and `clone`: they copy the positions of groups. */
 
+import type { Cluster } from "../../client/cluster.ts";
 import { BrokerError } from "../../client/errors.ts";
 import { DEAD, GroupAdmin } from "../../client/group/group_admin.ts";
 import type { OffsetToCommit } from "../../client/group/group_offsets.ts";
@@ -11,7 +12,7 @@ import { connectionFlags, withCluster } from "../connect.ts";
 import { print, tell } from "../context.ts";
 import { CommandError } from "../exit.ts";
 import { fileFlag, readImport } from "../input.ts";
-import { message, toggle } from "../options.ts";
+import { argument, message, option, string, toggle } from "../options.ts";
 import { groupNames } from "../shared/group_names.ts";
 
 export const exportCommand = defineCommand({
@@ -29,10 +30,7 @@ export const exportCommand = defineCommand({
   async run(options, context) {
     await withCluster(options, context, async (cluster) => {
       for (const group of options.names) {
-        const admin = new GroupAdmin(cluster, group);
-        const { state, protocolType } = await admin.describe();
-        const committed = await admin.committed(protocolType);
-        if (committed.length === 0 && state === DEAD) throw new CommandError(`there is no group "${group}"`);
+        const { committed, protocolType } = await offsetsOf(cluster, group);
         const type = protocolType === SHARE_PROTOCOL && { type: protocolType };
         const lines = committed.map(({ topic, partition, offset, metadata }) =>
           printExact({ group, topic, partition, offset, metadata, ...type }) + "\n"
@@ -66,23 +64,64 @@ export const importCommand = defineCommand({
     if (!options.dryRun) {
       await withCluster(options, context, async (cluster) => {
         for (const [group, offsets] of Map.groupBy(positions, (one) => one.group)) {
-          const results = await new GroupAdmin(cluster, group).commit(offsets, offsets[0]!.type);
-          const refused = results.find(({ errorCode }) => errorCode !== ErrorCode.NONE);
-          if (refused === undefined) continue;
-          const { topic, partition, errorCode } = refused;
-          const isActive = errorCode === ErrorCode.UNKNOWN_MEMBER_ID ||
-            errorCode === ErrorCode.NON_EMPTY_GROUP;
-          throw new BrokerError(
-            `set ${topic}-${partition} of group "${group}"`,
-            errorCode,
-            isActive ? "the group has active members; stop its consumers first" : null,
-          );
+          await commit(cluster, group, { committed: offsets, protocolType: offsets[0]!.type });
         }
       });
     }
     await tell(context, `${positions.length} positions`);
   },
 });
+
+export const cloneCommand = defineCommand({
+  options: {
+    name: argument(string({ metavar: "GROUP" })),
+    to: option("--to", string({ metavar: "NAME" }), { description: message`The name of the new group.` }),
+  },
+  sharedOptions: connectionFlags,
+  description: message`Creates a group with the committed offsets of another.`,
+  examples: [["sluice group clone billing --to billing-test", "A new group that continues where billing is"]],
+  async run(options, context) {
+    await withCluster(options, context, async (cluster) => {
+      const offsets = await offsetsOf(cluster, options.name);
+      if (offsets.committed.length === 0) {
+        throw new CommandError(`group "${options.name}" has no committed offsets`);
+      }
+      if ((await new GroupAdmin(cluster, options.to).committed(offsets.protocolType)).length > 0) {
+        throw new CommandError(`group "${options.to}" already has offsets; delete it first`);
+      }
+      await commit(cluster, options.to, offsets);
+    });
+    await tell(context, `created group ${options.to}`);
+  },
+});
+
+async function offsetsOf(cluster: Cluster, group: string) {
+  const admin = new GroupAdmin(cluster, group);
+  const { state, protocolType } = await admin.describe();
+  const committed = await admin.committed(protocolType);
+  if (committed.length === 0 && state === DEAD) throw new CommandError(`there is no group "${group}"`);
+  return { committed, protocolType };
+}
+
+async function commit(
+  cluster: Cluster,
+  group: string,
+  { committed, protocolType }: {
+    readonly committed: readonly OffsetToCommit[];
+    readonly protocolType: string | undefined;
+  },
+): Promise<void> {
+  const results = await new GroupAdmin(cluster, group).commit(committed, protocolType);
+  const refused = results.find(({ errorCode }) => errorCode !== ErrorCode.NONE);
+  if (refused === undefined) return;
+  const { topic, partition, errorCode } = refused;
+  const isActive = errorCode === ErrorCode.UNKNOWN_MEMBER_ID || errorCode === ErrorCode.NON_EMPTY_GROUP;
+  throw new BrokerError(
+    `set ${topic}-${partition} of group "${group}"`,
+    errorCode,
+    isActive ? "the group has active members; stop its consumers first" : null,
+  );
+}
 
 function parsePosition(fields: Readonly<Record<string, unknown>>): Position | null {
   const { group, topic, type, metadata = "" } = fields;

@@ -2,6 +2,7 @@
 
 import { UsageError } from "../../core/errors.ts";
 import type { ProduceOptions } from "./command.ts";
+import { checkInput } from "./input_flags.ts";
 
 export function checkTogether(options: ProduceOptions): void {
   const { format, keySeparator, nullMarker, tombstone, transaction, acks } = options;
@@ -18,6 +19,7 @@ export function checkTogether(options: ProduceOptions): void {
       "--tombstone and --key-separator cannot be used together, because each line is already a key",
     );
   }
+  checkInput(options);
   checkSchemas(options);
 }
 
@@ -36,7 +38,12 @@ function checkSchemas(options: ProduceOptions): void {
       "--schema and --tombstone cannot be used together, because a tombstone has no value",
     );
   }
-  if (keySchema !== undefined && format === "line" && keySeparator === undefined && !tombstone) {
-    refuse("--key-schema", "--key-separator, --tombstone or --format json");
+  if (options.unregistered && ((schema ?? keySchema) === undefined || registry !== undefined)) {
+    refuse("--no-register", "--schema or --key-schema, and no --registry");
+  }
+  const hasKeys = format === "json" || tombstone ||
+    (keySeparator ?? options.key ?? options.keyColumn) !== undefined;
+  if (keySchema !== undefined && !hasKeys) {
+    refuse("--key-schema", "--key-separator, --tombstone or --format json, or else --key or --key-column");
   }
 }

@@ -21,6 +21,7 @@ import {
 } from "../options.ts";
 import { parseUrl } from "../shared/schemas/registry_url.ts";
 import { producerFlags, recordRate } from "../shared/records/producer_flags.ts";
+import { inputFlags } from "./input_flags.ts";
 
 const separator = valueOf("TEXT", (text) => {
   if (text !== "") return parseEscapes(text);
@@ -33,9 +34,9 @@ const flags = {
   topic: argument(string({ metavar: "TOPIC" })),
   file: fileFlag,
   format: withDefault(
-    option("-o", "--format", choice(["line", "json"], { metavar: "FORMAT" }), {
+    option("-o", "--format", choice(["line", "json", "csv"], { metavar: "FORMAT" }), {
       description:
-        message`Each line is a value (line, the default), or an object with value and optionally key, headers, partition and timestamp (json). If the topic does not have that partition, the key selects one.`,
+        message`Each line is a value (line, the default), or an object with value and optionally key, headers, partition and timestamp (json). If the topic does not have that partition, the key selects one. JSON may also be an array of such objects. With csv, each row becomes a JSON object with the names of the header line.`,
     }),
     "line" as const,
   ),
@@ -56,6 +57,10 @@ const flags = {
   keySchema: optional(option("--key-schema", schemaPlace, {
     description: message`Like --schema, for keys. A file is registered as TOPIC-key.`,
   })),
+  unregistered: toggle(
+    "--no-register",
+    message`Encode with the schema files alone: nothing is registered, and records have no schema id. Read them with consume --value-as FILE.`,
+  ),
   message: optional(option("--message", string({ metavar: "NAME" }), {
     description: message`The Protobuf message type of the values (default: the first in the schema).`,
   })),
@@ -80,10 +85,11 @@ const flags = {
 };
 
 /** The options of `sluice produce`. */
-export type ProduceOptions = ValuesOf<typeof flags> & ConnectionOptions;
+export type ProduceOptions = ValuesOf<typeof flags & typeof inputFlags> & ConnectionOptions;
 
 export const produceCommand = defineCommand({
   options: flags,
+  section: { title: "Other input than lines", options: inputFlags },
   sharedOptions: connectionFlags,
   description:
     message`Sends each line of standard input or of a file as a record. A missing topic is created if the brokers allow it. Exits with 1 when a record could not be stored.`,
@@ -91,6 +97,9 @@ export const produceCommand = defineCommand({
     ["echo hello | sluice produce greetings", "One record"],
     ["sluice produce users -k : -f users.txt -z zstd", "Lines such as id:name, compressed"],
     [`echo '{"key":"7","value":null}' | sluice produce users --format json`, "A tombstone"],
+    ["sluice produce images --key logo --whole -f logo.png", "A file as one record"],
+    ["sluice produce users --format csv --key-column id -f users.csv", "Rows as JSON objects"],
+    [`sluice produce orders -n 100 --template '{"id":{{n}}}'`, "Test data"],
     ["sluice produce orders -f day.txt --transaction", "Send a file atomically"],
     ["sluice produce orders --schema order.avsc -f orders.jsonl", "Encode JSON lines as Avro"],
     ["sluice consume a --format json --exit | sluice produce b --format json", "Copy a topic"],

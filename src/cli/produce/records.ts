@@ -8,7 +8,9 @@ import { type Draft, JsonPart, jsonRecord, NO_SCHEMAS } from "../shared/records/
 
 /** The common fields of all records, and the format of the lines. */
 export interface LineFormat {
-  readonly format: "line" | "json";
+  readonly format: "line" | "json" | "csv";
+  /** The key of every record. */
+  readonly key?: string | undefined;
   readonly keySeparator?: string | undefined;
   readonly nullMarker?: string | undefined;
   readonly tombstone: boolean;
@@ -37,7 +39,8 @@ export function recordMaker(format: LineFormat, schemas = NO_SCHEMAS): RecordMak
   const orNull = nullFor(format.nullMarker);
   const keyOf = bytesMaker(orNull, schemas.key);
   const valueOf = bytesMaker(orNull, schemas.value);
-  if (format.format === "json") {
+  // Rows of CSV arrive as JSON.
+  if (format.format !== "line") {
     return (line) => {
       const text = textOf(line);
       if (text === null) throw new UsageError("invalid UTF-8; expected JSON in UTF-8");
@@ -47,6 +50,10 @@ export function recordMaker(format: LineFormat, schemas = NO_SCHEMAS): RecordMak
     };
   }
   if (format.tombstone) return (line) => ({ ...common, key: keyOf(line), value: null });
+  if (format.key !== undefined) {
+    const key = keyOf(encodeUtf8(format.key));
+    return (line) => schemas.value && isBlank(line) ? null : { ...common, key, value: valueOf(line) };
+  }
   if (format.keySeparator === undefined) {
     if (schemas.value) {
       return (line) => isBlank(line) ? null : { ...common, key: null, value: valueOf(line) };

@@ -14,8 +14,8 @@ import { type Interrupts, listenForInterrupts } from "../interrupt.ts";
 import { showProgress } from "../progress.ts";
 import { checkTogether } from "./check_options.ts";
 import type { ProduceOptions } from "./command.ts";
-import { withoutMark } from "../shared/records/byte_order_mark.ts";
-import { type ByteSource, LineReader, TOO_LONG } from "../shared/records/lines.ts";
+import { givenLines, readLines } from "./input.ts";
+import { type ByteSource, type Lines, TOO_LONG } from "../shared/records/lines.ts";
 import { producerOptions } from "../shared/records/producer_flags.ts";
 import type { Draft } from "../shared/records/json_record.ts";
 import { type RecordMaker, recordMaker } from "./records.ts";
@@ -71,6 +71,7 @@ class Tally {
 
 export async function runProduce(options: ProduceOptions, context: CliContext): Promise<number> {
   checkTogether(options);
+  const given = givenLines(options, context);
   const source = openSource(options.file, context);
   const tally = new Tally();
   const startMs = context.platform.clock.monotonicMs();
@@ -84,7 +85,7 @@ export async function runProduce(options: ProduceOptions, context: CliContext): 
       return `${withCommas(tally.stored)} records stored, ${read} read, ${rate} records/s`;
     });
     try {
-      return await sendAll({ cluster, options, context, tally }, source);
+      return await sendAll({ cluster, options, context, tally }, given ?? source);
     } finally {
       await progress?.stop();
       source.close();
@@ -106,8 +107,8 @@ export async function runProduce(options: ProduceOptions, context: CliContext): 
 }
 
 /** Whether a person types the records. */
-function isTyped({ file }: ProduceOptions, { process }: CliContext): boolean {
-  return file === undefined && process.stdin.isTerminal;
+function isTyped({ file, values, template, whole }: ProduceOptions, { process }: CliContext): boolean {
+  return (file ?? values[0] ?? template) === undefined && !whole && process.stdin.isTerminal;
 }
 
 /** What all steps of sending need. */
@@ -119,7 +120,7 @@ interface Sending {
 }
 
 /** Sends every line; resolves with whether the person stopped it. */
-async function sendAll(sending: Sending, source: ByteSource): Promise<boolean> {
+async function sendAll(sending: Sending, source: ByteSource | Lines): Promise<boolean> {
   const { cluster, options, context } = sending;
   const schemas = { key: options.keySchema !== undefined, value: options.schema !== undefined };
   // Most people have no schemas: then what reads them is not loaded either.
@@ -137,12 +138,12 @@ async function sendAll(sending: Sending, source: ByteSource): Promise<boolean> {
     }
     if (writer !== null) await interrupts.orAsked(writer.open());
     if (interrupts.asked) return true;
-    const isJson = options.format === "json";
-    const hasJson = isJson || writer !== null;
+    const hasJson = options.format !== "line" || writer !== null;
     const maxLineBytes = maxRecordBytes * (hasJson ? JSON_GROWTH : 1);
-    const lines = new LineReader(withoutMark(source, { isJson }), maxLineBytes);
+    const lines = "read" in source ? await readLines(source, options, maxLineBytes) : source;
     return await sendLines(sending, maxRecordBytes, {
       lines,
+      maxLineBytes,
       make: recordMaker(options, schemas),
       writer,
       interrupts,
@@ -155,7 +156,8 @@ async function sendAll(sending: Sending, source: ByteSource): Promise<boolean> {
 
 /** What the records are made of, until the person stops it. */
 interface Input {
-  readonly lines: LineReader;
+  readonly lines: Lines;
+  readonly maxLineBytes: number;
   readonly make: RecordMaker;
   /** Null without schemas. */
   readonly writer: RecordWriter | null;
@@ -215,7 +217,7 @@ async function maxBytesOf(topic: string, cluster: Cluster): Promise<number> {
 async function feed(
   { cluster, options, context, tally }: Sending,
   producer: Producer,
-  { lines, make, writer, interrupts }: Input,
+  { lines, maxLineBytes, make, writer, interrupts }: Input,
 ): Promise<void> {
   const { clock, timers } = context.platform;
   const { topic, rate } = options;
@@ -231,7 +233,7 @@ async function feed(
     const written = await interrupts.orAsked(writer!.write([...drafts.values()]));
     drafts.clear();
     for (const [index, record] of (written ?? []).entries()) {
-      if (typeof record === "string") tally.onFailure(`line ${numbers[index]}: ${record}`);
+      if (typeof record === "string") tally.onFailure(`${lines.unit} ${numbers[index]}: ${record}`);
       const taken = typeof record === "string" || interrupts.asked ? undefined : send(record);
       if (taken !== undefined) await interrupts.orAsked(taken);
     }
@@ -241,7 +243,7 @@ async function feed(
     for (let line = lines.next(); line !== undefined; line = lines.next()) {
       number++;
       if (line === TOO_LONG) {
-        tally.onFailure(`line ${number} is longer than ${humanBytes(lines.maxLineBytes)}`);
+        tally.onFailure(`${lines.unit} ${number} is longer than ${humanBytes(maxLineBytes)}`);
         continue;
       }
       if (rate !== undefined) {
@@ -249,14 +251,15 @@ async function feed(
         if (waitMs > 0) await interrupts.orAsked(timers.sleep(waitMs));
       }
       if (interrupts.asked) return;
-      tally.bytes += line.length;
       let record: Draft | null;
       try {
+        if (line instanceof UsageError) throw line;
+        tally.bytes += line.length;
         record = make(line);
       } catch (error) {
         if (!(error instanceof UsageError)) throw error;
         if (drafts.size > 0) await sendDrafts();
-        tally.onFailure(`line ${number}: ${error.message}`);
+        tally.onFailure(`${lines.unit} ${number}: ${error.message}`);
         continue;
       }
       if (record === null) continue;

@@ -37,7 +37,7 @@ export class RecordWriter {
   }
 
   async #open(part: RecordPart, name: string, message: string | undefined): Promise<void> {
-    const found = this.#context.platform.disk.exists(name)
+    const found = this.#options.unregistered || this.#context.platform.disk.exists(name)
       ? await this.#registered(name, part)
       : await this.#schemas.newest(name);
     if (found === null) throw new CommandError(`"${name}" is neither a file nor a subject that has a schema`);
@@ -52,7 +52,7 @@ export class RecordWriter {
   /** A record has the id of its schema but not the context, so readers may find another schema. */
   async #warnOfOtherSchema(subject: string, { id, schema }: Writer, part: RecordPart): Promise<void> {
     const { topic } = this.#options;
-    const read = await this.#schemas.find(id, { topic, part });
+    const read = id === null ? null : await this.#schemas.find(id, { topic, part });
     if (read === null || JSON.stringify(read.schema.source) === JSON.stringify(schema.source)) return;
     await sayLine(
       this.#context,
@@ -64,6 +64,7 @@ export class RecordWriter {
   /** The schema of a file; one that the subject has already keeps its id. */
   async #registered(file: string, part: RecordPart): Promise<Writer> {
     const { body, schema } = await schemaOfFile(file, this.#schemas.fence, this.#context);
+    if (this.#options.unregistered) return { id: null, schema };
     return { id: await this.#schemas.register(`${this.#options.topic}-${part}`, body), schema };
   }
 

@@ -3,9 +3,12 @@
 import { deleteTopics } from "../../client/admin/topics.ts";
 import { ErrorCode } from "../../protocol/error_codes.ts";
 import { defineCommand } from "../command.ts";
+import { confirm, yesFlag } from "../confirm.ts";
 import { connectionFlags, withCluster } from "../connect.ts";
-import { tell } from "../context.ts";
+import { sayLine, tell } from "../context.ts";
 import { message, toggle } from "../options.ts";
+import { counted } from "../output.ts";
+import { isPattern, matchingTopics } from "../partitions.ts";
 import { exitCodeForOutcomes } from "../refused.ts";
 import { topicNames } from "../shared/topic_names.ts";
 
@@ -13,15 +16,27 @@ export const deleteCommand = defineCommand({
   options: {
     names: topicNames,
     ifExists: toggle("--if-exists", message`Skip topics that do not exist.`),
+    yes: yesFlag,
   },
   sharedOptions: connectionFlags,
-  description: message`Deletes topics with all their records. This cannot be undone.`,
+  description:
+    message`Deletes topics with all their records. A pattern has * and ?, or is a regular expression that begins with ^; the command lists its topics and asks first. This cannot be undone.`,
   examples: [
     ["sluice topic delete orders", "Delete a topic"],
+    ["sluice topic delete 'test-*'", "All topics that match, after a confirmation"],
     ["sluice topic delete orders payments --if-exists", "In a script that cleans up"],
   ],
   async run(options, context) {
-    const outcomes = await withCluster(options, context, (cluster) => deleteTopics(cluster, options.names));
+    const outcomes = await withCluster(options, context, async (cluster) => {
+      if (!options.names.some(isPattern)) return await deleteTopics(cluster, options.names);
+      const names = [...new Set(await matchingTopics(cluster, options.names, { mayCome: options.ifExists }))];
+      if (names.length === 0) return [];
+      if (!options.yes) {
+        for (const name of names) await sayLine(context, name);
+        await confirm(`delete ${counted(names.length, "topic")}`, context);
+      }
+      return await deleteTopics(cluster, names);
+    });
     for (const { name, errorCode } of outcomes) {
       if (errorCode === ErrorCode.NONE) await tell(context, `deleted topic ${name}`);
     }

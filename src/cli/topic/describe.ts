@@ -8,6 +8,7 @@ import { type ConnectionOptions, resultFlags, withCluster } from "../connect.ts"
 import { type CliContext, print } from "../context.ts";
 import { message, toggle } from "../options.ts";
 import { printJson, printTable, sizeCell, tableOf } from "../output.ts";
+import { matchingTopics } from "../partitions.ts";
 import { styleFor } from "../style.ts";
 import { topicNames } from "../shared/topic_names.ts";
 import { printStorage, storageJson, storageOfTopics } from "./storage.ts";
@@ -30,13 +31,14 @@ export const describeCommand = defineCommand({
     message`Shows the partitions of topics with their replicas, offsets and sizes. On a terminal and in JSON, also shows the configs that are set.`,
   examples: [
     ["sluice topic describe orders", "Everything about a topic"],
+    ["sluice topic describe 'orders-*'", "All topics that match a pattern"],
     ["sluice topic describe orders --storage", "The storage of its replicas"],
     ["sluice topic describe orders -o json | jq '.[0].configs'", "Only its configs"],
   ],
   async run(options, context) {
     if (options.storage) return await runStorage(options, context);
     const found = await withCluster(options, context, async (cluster) => {
-      const names = [...new Set(options.names)].sort();
+      const names = [...new Set(await matchingTopics(cluster, options.names))].sort();
       return await Promise.all(names.map((topic) => describeTopic.run(cluster, { topic })));
     });
     const shown = found.map((topic) => ({
@@ -52,7 +54,7 @@ type TopicDescription = OutputOf<typeof describeTopic>;
 
 async function runStorage(options: Options, context: CliContext): Promise<void> {
   const { topics, dirs } = await withCluster(options, context, async (cluster) => {
-    const topics = await listTopics(cluster, options.names);
+    const topics = await listTopics(cluster, [...new Set(await matchingTopics(cluster, options.names))]);
     return { topics, dirs: await storageOfTopics(cluster, topics) };
   });
   if (context.isJson) {

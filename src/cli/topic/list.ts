@@ -5,9 +5,12 @@ import { defineCommand } from "../command.ts";
 import { resultFlags, withCluster } from "../connect.ts";
 import { message, toggle } from "../options.ts";
 import { printResult } from "../output.ts";
+import { matcherOf } from "../partitions.ts";
+import { anyTopicNames } from "../shared/topic_names.ts";
 
 export const listCommand = defineCommand({
   options: {
+    patterns: anyTopicNames,
     internal: toggle("--internal", message`Also show internal topics, such as __consumer_offsets.`),
   },
   sharedOptions: resultFlags,
@@ -15,12 +18,16 @@ export const listCommand = defineCommand({
     message`Lists the topics of a cluster with their partition count, replication factor and number of under-replicated partitions.`,
   examples: [
     ["sluice topic list", "List all topics"],
+    ["sluice topic list 'orders-*' '^(eu|us)-'", "Those that match wildcards, or a regular expression"],
     ["sluice topic list | cut -f1", "Only the names"],
     ["sluice topic list -o json | jq '.[] | select(.leaderless > 0)'", "Topics that cannot be written"],
   ],
   async run(options, context) {
+    const matchers = options.patterns.map(matcherOf);
+    const isWanted = ({ name }: { readonly name: string }) =>
+      matchers.length === 0 || matchers.some((one) => one(name));
     const { topics } = await withCluster(options, context, (cluster) => listTopics.run(cluster, options));
-    const shown = topics.map(({ offline, ...topic }) => ({ ...topic, leaderless: offline }));
+    const shown = topics.filter(isWanted).map(({ offline, ...topic }) => ({ ...topic, leaderless: offline }));
     await printResult(context, shown, {
       TOPIC: (one) => one.name,
       PARTITIONS: (one) => one.partitions,

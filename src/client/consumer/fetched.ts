@@ -78,6 +78,11 @@ export class FetchedRecords implements TopicPartition {
     return this.#batches.at(-1)?.partitionLeaderEpoch ?? -1;
   }
 
+  /** The batches that applications see, as they are stored. */
+  get batches(): readonly BatchView[] {
+    return this.#visibleBatches();
+  }
+
   /** The memory that it holds. */
   get sizeBytes(): number {
     return this.#sizeBytes;

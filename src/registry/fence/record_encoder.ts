@@ -2,13 +2,14 @@
 
 import { encodeUtf8 } from "../../core/utf8.ts";
 import { SchemaError } from "../../schemas/schema.ts";
-import { withId } from "../../schemas/wire_format.ts";
+import { bareData, withId } from "../../schemas/wire_format.ts";
 import type { FencedSchema } from "./fenced_schema.ts";
 import { outcomesOf } from "./record_jobs.ts";
 
 /** A schema to write with. */
 export interface Writer {
-  readonly id: number;
+  /** Null for data without an id in front, as programs without a registry write them. */
+  readonly id: number | null;
   readonly schema: FencedSchema;
   /** The message of a Protobuf schema; the first one by default. */
   readonly message?: string | undefined;
@@ -41,8 +42,9 @@ export async function* encoded(
   let index = 0;
   for await (const outcomes of outcomesOf(items, { task: { kind: "encode" }, party })) {
     yield outcomes.map(({ bytes, problem }) => {
-      const { id } = parts[index++]!.writer;
-      return bytes === null ? new SchemaError(problem!.text) : withId(id, bytes);
+      const { id, schema } = parts[index++]!.writer;
+      if (bytes === null) return new SchemaError(problem!.text);
+      return id === null ? bareData(schema.source.type, bytes) : withId(id, bytes);
     });
   }
 }

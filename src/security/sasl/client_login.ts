@@ -29,7 +29,8 @@ export interface ClientLogin {
   readonly mechanism: string;
   /** The name and password to log in with; null or left out for credentials that the login has itself. */
   readonly who?: PasswordLogin | null;
-  begin(): ClientExchange;
+  /** `server` is the broker, where the client knows it. */
+  begin(server?: Address): ClientExchange;
   /**
    * Switches to another mechanism after the server has refused the requested one; false when there is none. Throws an
    * `Error` when the remaining one must not be used with that server.

@@ -6,6 +6,7 @@
 import { encodeUtf8 } from "../../core/bytes.ts";
 import { pathOfFileUrl } from "../../core/file_url.ts";
 import { savedText } from "../../core/text_file.ts";
+import type { Address } from "../../platform/network.ts";
 import type { Platform } from "../../platform/platform.ts";
 import type { ClientLogin } from "./client_login.ts";
 import { askProvider } from "./identity_provider.ts";
@@ -34,21 +35,28 @@ export function oauthLogin(
   platform: Platform,
 ): ClientLogin | null {
   const retrieve = retrieverOf(settings, jaas, platform);
-  if (retrieve === null) return null;
+  return retrieve === null ? null : bearerLogin(retrieve, platform);
+}
+
+/** Logs in with the tokens of `retrieve`. A JWT is reused for most of its lifetime, other tokens for one login. */
+export function bearerLogin(
+  retrieve: (server: Address | undefined) => Promise<string> | string,
+  platform: Pick<Platform, "clock">,
+): ClientLogin {
   let token = "";
   let [renewMs, endMs] = [-Infinity, -Infinity];
-  const renew = async (nowMs: number) => {
-    const answer = (await retrieve()).trim();
+  const renew = async (nowMs: number, server: Address | undefined) => {
+    const answer = (await retrieve(server)).trim();
     if (!/^[-_~+/.a-zA-Z0-9]+=*$/.test(answer)) throw new Error("the token is malformed");
     token = answer;
     endMs = endOf(token);
     renewMs = nowMs + (endMs - nowMs) * RENEWED_AFTER;
   };
-  const current = async () => {
+  const current = async (server: Address | undefined) => {
     const nowMs = platform.clock.wallMs();
     if (nowMs < renewMs) return token;
     try {
-      await renew(nowMs);
+      await renew(nowMs, server);
     } catch (error) {
       if (nowMs >= endMs) throw error;
       renewMs = Math.min(nowMs + RETRY_MS, endMs);
@@ -57,9 +65,9 @@ export function oauthLogin(
   };
   return {
     mechanism: "OAUTHBEARER",
-    begin: () => ({
+    begin: (server) => ({
       async step(said) {
-        if (said === null) return encodeUtf8(`n,,\x01auth=Bearer ${await current()}\x01\x01`);
+        if (said === null) return encodeUtf8(`n,,\x01auth=Bearer ${await current(server)}\x01\x01`);
         // The server explains why it refuses the token and expects a confirmation (RFC 7628).
         return said.length === 0 ? null : new Uint8Array([1]);
       },

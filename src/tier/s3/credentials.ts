@@ -1,5 +1,5 @@
 /**
- * Chooses the source of the credentials for S3, in this order: the configs, a web identity, the profile, the container
+ * Chooses the source of the credentials for S3 and MSK, in this order: the configs, a web identity, the profile, the container
  * and the instance. AWS's providers then get them. Their own chain is not used: it goes on to the next source when one
  * fails, and that one may belong to somebody else.
  */
@@ -43,6 +43,8 @@ export interface CredentialSources extends ProfileFiles {
 interface FinderParts extends Pick<Platform, "disk" | "clock" | "timers"> {
   readonly aws: AwsProviders;
   readonly logger: Pick<Logger, "warn"> | null;
+  /** What errors say that the credentials are for; remote storage by default. */
+  readonly purpose?: string;
 }
 
 export class CredentialFinder {
@@ -79,6 +81,10 @@ export class CredentialFinder {
     return profileIn(profiles, this.#sources.profile ?? DEFAULT_PROFILE);
   }
 
+  get #purpose(): string {
+    return this.#parts.purpose ?? "remote storage";
+  }
+
   get #usesProfile(): boolean {
     return this.#sources.given === null && this.#sources.webIdentity === null;
   }
@@ -99,7 +105,8 @@ export class CredentialFinder {
       const what = `credentials of the container from ${container.url}`;
       return await this.#ask(what, aws.ofContainer(this.#container()!));
     }
-    const none = "there are no credentials for remote storage: AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY " +
+    const none =
+      `there are no credentials for ${this.#purpose}: AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY ` +
       `are not set, nor is AWS_WEB_IDENTITY_TOKEN_FILE; ${noProfile}; ` +
       "AWS_CONTAINER_CREDENTIALS_FULL_URI is not set; instance metadata";
     if (instanceEndpoint === null) throw new StoreError(`${none} is disabled`);
@@ -166,7 +173,7 @@ export class CredentialFinder {
       return text;
     } catch (error) {
       if (!(error instanceof DiskError)) throw error;
-      throw new StoreError(`credentials for remote storage: ${error.message}`);
+      throw new StoreError(`credentials for ${this.#purpose}: ${error.message}`);
     }
   }
 }

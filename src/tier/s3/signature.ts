@@ -1,4 +1,4 @@
-/** Signs requests to S3 and compatible services (AWS Signature Version 4). */
+/** Signs requests to S3 and compatible services, and the URLs that are tokens of MSK (AWS Signature Version 4). */
 
 import { createHash, createHmac } from "node:crypto";
 
@@ -21,16 +21,15 @@ export interface SigningOptions {
   readonly nowMs: number;
 }
 
+const ALGORITHM = "AWS4-HMAC-SHA256";
 /** The signed Content-MD5 covers the body; a second hash would double the work. */
 const UNSIGNED = "UNSIGNED-PAYLOAD";
 const HASH_OF_NOTHING = "e3b0c44298fc1c149afbf4c8996fb92427ae41e4649b934ca495991b7852b855";
 
 /** The headers of the request with those that sign it. */
 export function signedHeaders(request: SignedRequest, options: SigningOptions): Record<string, string> {
-  const { credentials, region, nowMs } = options;
-  const time = new Date(nowMs).toISOString().replace(/[-:]|\.\d{3}/g, "");
-  const day = time.slice(0, 8);
-  const token = credentials.sessionToken;
+  const { time, credential, sign } = signerOf("s3", options);
+  const token = options.credentials.sessionToken;
   const headers: Record<string, string> = {
     ...request.headers,
     "x-amz-content-sha256": request.hasBody ? UNSIGNED : HASH_OF_NOTHING,
@@ -48,14 +47,44 @@ export function signedHeaders(request: SignedRequest, options: SigningOptions): 
     names,
     headers["x-amz-content-sha256"],
   ].join("\n");
-  const scope = `${day}/${region}/s3/aws4_request`;
-  const digest = createHash("sha256").update(canonical).digest("hex");
-  const key = [day, region, "s3", "aws4_request"]
-    .reduce<string | Uint8Array>((last, part) => hmac(last, part), `AWS4${credentials.secretAccessKey}`);
-  const signature = hmac(key, ["AWS4-HMAC-SHA256", time, scope, digest].join("\n")).toString("hex");
-  const authorization = `AWS4-HMAC-SHA256 Credential=${credentials.accessKeyId}/${scope}, ` +
-    `SignedHeaders=${names}, Signature=${signature}`;
+  const authorization = `${ALGORITHM} Credential=${credential}, SignedHeaders=${names}, Signature=${
+    sign(canonical)
+  }`;
   return { ...headers, authorization };
+}
+
+/** A URL whose query allows a GET request to a service for some seconds. */
+export function presignedUrl(
+  url: URL,
+  options: SigningOptions & { readonly service: string; readonly seconds: number },
+): string {
+  const { time, credential, sign } = signerOf(options.service, options);
+  const token = options.credentials.sessionToken;
+  const query = encodeQuery(Object.entries({
+    ...Object.fromEntries(url.searchParams),
+    "X-Amz-Algorithm": ALGORITHM,
+    "X-Amz-Credential": credential,
+    "X-Amz-Date": time,
+    "X-Amz-Expires": String(options.seconds),
+    ...(token === undefined ? {} : { "X-Amz-Security-Token": token }),
+    "X-Amz-SignedHeaders": "host",
+  }));
+  const canonical = ["GET", url.pathname, query, `host:${url.host}`, "", "host", HASH_OF_NOTHING].join("\n");
+  return `${url.origin}${url.pathname}?${query}&X-Amz-Signature=${sign(canonical)}`;
+}
+
+function signerOf(service: string, { credentials, region, nowMs }: SigningOptions) {
+  const time = new Date(nowMs).toISOString().replace(/[-:]|\.\d{3}/g, "");
+  const scope = [time.slice(0, 8), region, service, "aws4_request"];
+  const sign = (canonicalRequest: string) => {
+    const digest = createHash("sha256").update(canonicalRequest).digest("hex");
+    const key = scope.reduce<string | Uint8Array>(
+      (last, part) => hmac(last, part),
+      `AWS4${credentials.secretAccessKey}`,
+    );
+    return hmac(key, [ALGORITHM, time, scope.join("/"), digest].join("\n")).toString("hex");
+  };
+  return { time, credential: [credentials.accessKeyId, ...scope].join("/"), sign };
 }
 
 /** A key as it stands in the path of a URL. */

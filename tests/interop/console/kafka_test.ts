@@ -12,6 +12,7 @@ import { eventually } from "../../harness/eventually.ts";
 import { kafkaTools } from "../../harness/kafka_tools.ts";
 import { checkOperations } from "../../harness/operations.ts";
 import { Rest } from "../../harness/rest.ts";
+import { checkClusterFile } from "./cluster_file.ts";
 import { checkPages } from "./pages.ts";
 
 const tools = await kafkaTools();
@@ -47,7 +48,13 @@ Deno.test("sluice dashboard works with Apache Kafka", { ignore: tools === null }
   const rest = new Rest(dashboard.url, "admin:a");
   await eventually(async () => assert.equal((await rest.done("GET", "/cluster/status")).quorum.leaderId, 1));
   await checkOperations(t, rest);
-  if (browserPath === null) return;
-  await using browser = await TestBrowser.open(browserPath);
-  await checkPages(t, browser, dashboard.url);
+  if (browserPath !== null) {
+    await using browser = await TestBrowser.open(browserPath);
+    await checkPages(t, browser, dashboard.url);
+  }
+  const login = ["-b", secure, "--ca", `${directory}/ca.pem`, "--user", "admin"];
+  await t.step(
+    "a cluster file is applied and exported",
+    () => checkClusterFile(login, { SLUICE_PASSWORD: "a" }),
+  );
 });

@@ -1,9 +1,9 @@
 /** Prints records with a template or as JSON. */
 
-import { recordFields } from "../../../admin/records/record_fields.ts";
+import { jsonBytes, recordFields, type ShowBytes } from "../../../admin/records/record_fields.ts";
 import { toBase64 } from "../../../core/base64.ts";
 import { type ByteWriter, encodeUtf8 } from "../../../core/bytes.ts";
-import { printExact } from "../../../core/exact_json.ts";
+import { parseExact, printExact } from "../../../core/exact_json.ts";
 import { UsageError } from "../../../core/errors.ts";
 import { toHex } from "../../../core/hex.ts";
 import type { Long } from "../../../core/long.ts";
@@ -25,11 +25,14 @@ export interface FormatOptions {
   readonly format: string;
   /** The text for a null key or value. */
   readonly nullMarker: string;
+  /** Whether the format `json` embeds values that are JSON. */
+  readonly jsonValues?: boolean;
 }
 
 /** The printer that a format describes. Throws {@link UsageError} when it is wrong. */
-export function recordPrinter({ format, nullMarker }: FormatOptions): RecordPrinter {
-  if (format === "json") return printJson;
+export function recordPrinter({ format, nullMarker, jsonValues = false }: FormatOptions): RecordPrinter {
+  if (format === "json") return jsonPrinter(jsonValues ? embeddedJson : jsonBytes);
+  if (jsonValues) throw new UsageError("--json-values requires --format json");
   if (format === "raw") return (output, record) => output.writeRaw(record.value ?? encodeUtf8(nullMarker));
   const parts = templateParts(format, encodeUtf8(nullMarker));
   if (parts.length === 1) return parts[0]!;
@@ -127,6 +130,19 @@ function printHeaders(output: ByteWriter, record: ReadableRecord, nullMarker: Ui
   });
 }
 
-function printJson(output: ByteWriter, record: ReadableRecord, place: Place): void {
-  output.writeRaw(encodeUtf8(visible(printExact(recordFields(record, place))) + "\n"));
+function jsonPrinter(show: ShowBytes): RecordPrinter {
+  return (output, record, place) =>
+    output.writeRaw(encodeUtf8(visible(printExact(recordFields(record, place, { show }))) + "\n"));
+}
+
+/** JSON strings and null stay text: embedded, `produce` would read them as other bytes, or as a tombstone. */
+function embeddedJson(name: string, bytes: Uint8Array | null): object {
+  const fields = jsonBytes(name, bytes);
+  const text = fields["value"];
+  if (typeof text !== "string" || !/^\s*([[{\d-]|true|false)/.test(text)) return fields;
+  try {
+    return { value: parseExact(text) };
+  } catch {
+    return fields;
+  }
 }

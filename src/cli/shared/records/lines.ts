@@ -1,5 +1,7 @@
 /** Splits a stream of bytes into lines, without a copy of each. */
 
+import type { UsageError } from "../../../core/errors.ts";
+
 /** Where bytes come from: standard input or a file. */
 export interface ByteSource {
   /** Reads at least one byte into `target`; returns how many, or 0 at the end. */
@@ -13,7 +15,41 @@ const RETURN = 13;
 /** A line that is longer than allowed; it was skipped. */
 export const TOO_LONG = Symbol("a line that is too long");
 
-export class LineReader {
+/** The text of a record, {@link TOO_LONG}, or the reason why the input has no record there. */
+export type Line = Uint8Array | typeof TOO_LONG | UsageError;
+
+/** The input as texts of records. {@link LineReader} has the meaning of the methods. */
+export interface Lines {
+  /** The word for one of them in errors, such as "line" or "row". */
+  readonly unit: string;
+  next(): Line | undefined;
+  fill(): Promise<boolean>;
+}
+
+/** Lines that a generator makes, a batch for each `fill`. */
+export function generatedLines(unit: string, batches: AsyncIterator<Line[]> | Iterator<Line[]>): Lines {
+  let batch: Iterator<Line, undefined> = [].values();
+  return {
+    unit,
+    next: () => batch.next().value,
+    async fill() {
+      const { done, value } = await batches.next();
+      if (!done) batch = value.values();
+      return done !== true;
+    },
+  };
+}
+
+/** The chunks of a source. Each is valid until the next one is read. */
+export async function* chunksOf(source: ByteSource): AsyncGenerator<Uint8Array> {
+  const buffer = new Uint8Array(INITIAL_BYTES);
+  for (let count = await source.read(buffer); count > 0; count = await source.read(buffer)) {
+    yield buffer.subarray(0, count);
+  }
+}
+
+export class LineReader implements Lines {
+  readonly unit = "line";
   readonly #source: ByteSource;
   readonly maxLineBytes: number;
   #buffer = new Uint8Array(INITIAL_BYTES);

@@ -1,0 +1,74 @@
+/** The flags of `sluice produce` for other input than lines, and the combinations that they allow. */
+
+import { UsageError } from "../../core/errors.ts";
+import { parseEscapes } from "../escapes.ts";
+import { integer, message, multiple, option, optional, string, toggle, valueOf } from "../options.ts";
+import type { ProduceOptions } from "./command.ts";
+
+const text = string({ metavar: "TEXT" });
+const column = string({ metavar: "NAME" });
+const delimiter = valueOf("TEXT", (given) => {
+  if (given !== "") return parseEscapes(given);
+  throw new UsageError('the delimiter is empty; expected one such as ";" or "\\t"');
+});
+
+export const inputFlags = {
+  values: multiple(option("--value", text, {
+    description: message`Send this text as one record, instead of reading input. May be repeated.`,
+  })),
+  key: optional(option("--key", text, { description: message`The key of every record.` })),
+  whole: toggle("--whole", message`Send the whole file or input as one record, byte for byte.`),
+  template: optional(option("--template", text, {
+    description:
+      message`Make the lines from a text with {{n}}, {{uuid}}, {{time}}, {{timestamp}}, {{random MIN MAX}} and {{pick A B ...}}.`,
+  })),
+  count: optional(option("-n", "--count", integer({ metavar: "N", min: 1 }), {
+    description: message`How many records --template makes (default: 1).`,
+  })),
+  keyColumn: optional(option("--key-column", column, {
+    description: message`The column of CSV that is also the key.`,
+  })),
+  jsonColumns: multiple(option("--json-column", column, {
+    description:
+      message`A column of CSV with numbers, true, false or other JSON; an empty cell is null. Other columns are text. May be repeated.`,
+  })),
+  delimiter: optional(option("--delimiter", delimiter, {
+    description: message`The delimiter of CSV (default: the comma, semicolon or tab in its header line).`,
+  })),
+};
+
+/** Throws {@link UsageError} for flags that exclude each other, or that would do nothing. */
+export function checkInput(options: ProduceOptions): void {
+  const { format, values, key, whole, template, count, file, keySeparator, tombstone } = options;
+  const isCsv = format === "csv";
+  const flags = {
+    "--value": values.length > 0,
+    "--template": template !== undefined,
+    "--file": file !== undefined,
+    "--whole": whole,
+    "--key": key !== undefined,
+    "--key-separator": keySeparator !== undefined,
+    "--tombstone": tombstone,
+    "--null": options.nullMarker !== undefined,
+    "--format csv": isCsv,
+    "--format json": format === "json",
+    "--key-column": options.keyColumn !== undefined,
+    "--json-column": options.jsonColumns.length > 0,
+    "--delimiter": options.delimiter !== undefined,
+  };
+  const exclusive: readonly (readonly (keyof typeof flags)[])[] = [
+    ["--value", "--template", "--file"],
+    ["--value", "--template", "--whole", "--format csv"],
+    ["--key", "--key-separator", "--tombstone", "--format csv"],
+    ["--key", "--format json"],
+    ["--null", "--format csv"],
+  ];
+  for (const names of exclusive) {
+    const [first, second] = names.filter((name) => flags[name]);
+    if (second !== undefined) throw new UsageError(`${first} and ${second} cannot be used together`);
+  }
+  for (const name of ["--key-column", "--json-column", "--delimiter"] as const) {
+    if (flags[name] && !isCsv) throw new UsageError(`${name} requires --format csv`);
+  }
+  if (count !== undefined && template === undefined) throw new UsageError("--count requires --template");
+}

@@ -1,0 +1,58 @@
+/** Makes lines from a text with placeholders, for test data. */
+
+import { encodeUtf8 } from "../../core/bytes.ts";
+import { UsageError } from "../../core/errors.ts";
+import { toHex } from "../../core/hex.ts";
+import type { Platform } from "../../platform/platform.ts";
+import { generatedLines, type Lines } from "../shared/records/lines.ts";
+
+type Services = Pick<Platform, "clock" | "random">;
+/** A part of the line with this number. */
+type Part = (number: number) => string | number;
+
+const BATCH_LINES = 1_000;
+
+/** `isSlow`: each line is made when it is sent, so that its time is right. Throws {@link UsageError}. */
+export function templateLines(
+  template: string,
+  { count, isSlow }: { readonly count: number; readonly isSlow: boolean },
+  services: Services,
+): Lines {
+  const parts = template.split(/\{\{([^{}]*)\}\}/).map((text, index) =>
+    index % 2 === 0 ? () => text : placeholder(text, services)
+  );
+  const size = isSlow ? 1 : BATCH_LINES;
+  function* batches() {
+    for (let first = 1; first <= count; first += size) {
+      const numbers = Array.from({ length: Math.min(size, count - first + 1) }, (_, index) => first + index);
+      yield numbers.map((number) => encodeUtf8(parts.map((part) => part(number)).join("")));
+    }
+  }
+  return generatedLines("record", batches());
+}
+
+function placeholder(text: string, { clock, random }: Services): Part {
+  const [name, ...words] = text.trim().split(/\s+/);
+  const plain = new Map<string | undefined, Part>([
+    ["n", (number) => number],
+    ["uuid", () => uuidOf(random.bytes(16))],
+    ["time", () => new Date(clock.wallMs()).toISOString()],
+    ["timestamp", () => Math.floor(clock.wallMs())],
+  ]).get(name);
+  if (plain !== undefined && words.length === 0) return plain;
+  if (name === "pick" && words.length > 0) return () => words[random.below(words.length)]!;
+  const [min = NaN, max = NaN] = words.map(Number);
+  const isRange = words.length === 2 && [min, max, max - min].every(Number.isSafeInteger) && min <= max;
+  if (name === "random" && isRange) return () => min + Math.floor(random.next() * (max - min + 1));
+  throw new UsageError(
+    `--template: invalid placeholder "{{${text}}}"; expected {{n}}, {{uuid}}, {{time}}, {{timestamp}}, ` +
+      "{{random MIN MAX}} or {{pick A B ...}}",
+  );
+}
+
+/** A UUID of version 4 in its usual form. */
+function uuidOf(bytes: Uint8Array): string {
+  bytes[6] = 0x40 | bytes[6]! & 0x0f;
+  bytes[8] = 0x80 | bytes[8]! & 0x3f;
+  return toHex(bytes).replace(/^(.{8})(.{4})(.{4})(.{4})/, "$1-$2-$3-$4-");
+}

@@ -1,0 +1,120 @@
+/** Splits JSON input: an object on each line, objects over several lines, or an array of objects. */
+
+import { ByteWriter } from "../../../core/bytes.ts";
+import { UsageError } from "../../../core/errors.ts";
+import { latin1Of } from "../../../core/text_file.ts";
+import { withoutMark } from "./byte_order_mark.ts";
+import {
+  type ByteSource,
+  chunksOf,
+  generatedLines,
+  type Line,
+  LineReader,
+  type Lines,
+  TOO_LONG,
+} from "./lines.ts";
+
+/** How much of the input decides on its form. */
+const SAMPLE_BYTES = 4_096;
+/** An array, or an object that continues in the next line. */
+const NOT_BY_LINES = /^\s*(\[|\{[ \t]*[\r\n]+[ \t]*")/;
+
+/** Lines are preferred, because an invalid line does not affect the next one. */
+export function jsonLines(input: ByteSource, maxBytes: number): Lines {
+  const source = withoutMark(input, { isJson: true });
+  let lines: Lines | null = null;
+  return {
+    get unit() {
+      return lines?.unit ?? "line";
+    },
+    next: () => lines?.next(),
+    async fill() {
+      if (lines === null) {
+        const buffer = new Uint8Array(SAMPLE_BYTES);
+        const sample = buffer.subarray(0, await source.read(buffer));
+        const whole = startingWith(sample, source);
+        lines = NOT_BY_LINES.test(latin1Of(sample))
+          ? generatedLines("object", valuesOf(whole, maxBytes))
+          : new LineReader(whole, maxBytes);
+      }
+      return await lines.fill();
+    },
+  };
+}
+
+/** The source whose first read has returned `first`. Readers have room for more than a sample. */
+function startingWith(first: Uint8Array, rest: ByteSource): ByteSource {
+  let isRead = false;
+  return {
+    read(target) {
+      if (isRead) return rest.read(target);
+      isRead = true;
+      target.set(first);
+      return Promise.resolve(first.length);
+    },
+  };
+}
+
+async function* valuesOf(source: ByteSource, maxBytes: number): AsyncGenerator<Line[]> {
+  const splitter = new Splitter(maxBytes);
+  for await (const chunk of chunksOf(source)) yield splitter.split(chunk);
+  yield splitter.end();
+}
+
+const codeOf = (sign: string) => sign.charCodeAt(0);
+const [QUOTE, BACKSLASH, COMMA, SPACE] = [...'"\\, '].map(codeOf) as [number, number, number, number];
+const [OPEN_ARRAY, CLOSE_ARRAY, OPEN_OBJECT, CLOSE_OBJECT] = [..."[]{}"].map(codeOf);
+
+/** Finds the values at the top, and the elements of arrays there, without parsing them. */
+class Splitter {
+  readonly #maxBytes: number;
+  /** The current value; null between values. */
+  #value: ByteWriter | null = null;
+  #depth = 0;
+  #isInArray = false;
+  #isInString = false;
+  #isEscaped = false;
+
+  constructor(maxBytes: number) {
+    this.#maxBytes = maxBytes;
+  }
+
+  /** The values that end in this chunk. */
+  split(chunk: Uint8Array): Line[] {
+    const found: Line[] = [];
+    for (const byte of chunk) {
+      if (this.#depth === 0 && !this.#isInString && this.#separates(byte)) {
+        found.push(...this.#take());
+        continue;
+      }
+      this.#value ??= new ByteWriter(256);
+      if (this.#value.length <= this.#maxBytes) this.#value.writeUint8(byte);
+      if (this.#isEscaped) this.#isEscaped = false;
+      else if (byte === QUOTE) this.#isInString = !this.#isInString;
+      else if (this.#isInString) this.#isEscaped = byte === BACKSLASH;
+      else if (byte === OPEN_ARRAY || byte === OPEN_OBJECT) this.#depth++;
+      else if (byte === CLOSE_ARRAY || byte === CLOSE_OBJECT) {
+        this.#depth = Math.max(0, this.#depth - 1);
+        if (this.#depth === 0) found.push(...this.#take());
+      }
+    }
+    return found;
+  }
+
+  end(): Line[] {
+    if (!this.#isInArray && this.#depth === 0) return this.#take();
+    return [new UsageError("invalid JSON: the input ends before its last bracket is closed")];
+  }
+
+  #separates(byte: number): boolean {
+    if (byte !== (this.#isInArray ? CLOSE_ARRAY : OPEN_ARRAY)) return byte <= SPACE || byte === COMMA;
+    this.#isInArray = !this.#isInArray;
+    return true;
+  }
+
+  #take(): Line[] {
+    const value = this.#value;
+    this.#value = null;
+    return value === null ? [] : [value.length > this.#maxBytes ? TOO_LONG : value.toBytes()];
+  }
+}

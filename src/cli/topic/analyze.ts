@@ -1,0 +1,103 @@
+/** `sluice topic analyze`: reads the batches of a period, without decompressing them. */
+
+import type { Cluster } from "../../client/cluster.ts";
+import { fetchOnce } from "../../client/consumer/fetch_once.ts";
+import { type StartingPoint, startingPoints } from "../../client/consumer/positions.ts";
+import { sum } from "../../core/lists.ts";
+import { defineCommand } from "../command.ts";
+import { resultFlags, withCluster } from "../connect.ts";
+import { duration, message, option, withDefault } from "../options.ts";
+import { printResult, sizeCell } from "../output.ts";
+import { chosenPartitions, matchingTopics } from "../partitions.ts";
+import { topicNames } from "../shared/topic_names.ts";
+import { UsageError } from "../../core/errors.ts";
+
+const FETCH_BYTES = 4 * 1024 * 1024;
+
+export const analyzeCommand = defineCommand({
+  options: {
+    names: topicNames,
+    lastMs: withDefault(
+      option("--last", duration, {
+        description: message`The period before now, by the records' timestamps (default: 1m).`,
+      }),
+      60_000,
+    ),
+  },
+  sharedOptions: resultFlags,
+  description:
+    message`Shows how fast topics are written, and how large their batches are as stored. Small batches at a high rate mean that producers need a longer linger.ms. It reads all records of the period.`,
+  examples: [
+    ["sluice topic analyze orders", "The last minute"],
+    ["sluice topic analyze 'orders-*' --last 1h", "An hour of several topics"],
+  ],
+  async run(options, context) {
+    const { lastMs } = options;
+    if (lastMs === 0) throw new UsageError("--last: expected a duration above 0");
+    const from = { at: "time", timestampMs: Math.floor(context.platform.clock.wallMs()) - lastMs } as const;
+    const found = await withCluster(options, context, async (cluster) => {
+      const places = await chosenPartitions(cluster, await matchingTopics(cluster, options.names), []);
+      const results = [];
+      for (
+        const [topic, points] of Map.groupBy(await startingPoints(cluster, places, from), (one) => one.topic)
+      ) {
+        results.push({ topic, ...summaryOf(await countBatches(cluster, points), lastMs / 1000) });
+      }
+      return results;
+    });
+    await printResult(context, found, {
+      TOPIC: (one) => one.topic,
+      RECORDS: (one) => one.records,
+      "RECORDS/S": (one) => one.recordsPerSecond,
+      "BATCHES/S": (one) => one.batchesPerSecond,
+      "BYTES/S": (one) => sizeCell(one.bytesPerSecond, context),
+      "MEDIAN BATCH": (one) => sizeCell(one.medianBatchBytes, context),
+      "P99 BATCH": (one) => sizeCell(one.p99BatchBytes, context),
+      "LARGEST BATCH": (one) => sizeCell(one.maxBatchBytes, context),
+    });
+  },
+});
+
+/** The number of records, and the number of batches of each size. */
+async function countBatches(cluster: Cluster, points: readonly StartingPoint[]) {
+  const sizes = new Map<number, number>();
+  let records = 0;
+  for (const point of points) {
+    for (let { offset } = point; offset < point.endOffset;) {
+      const fetched = await fetchOnce(cluster, point, {
+        offset,
+        maxBytes: FETCH_BYTES,
+        isolation: "read_uncommitted",
+      });
+      if (fetched.isEmpty) break;
+      for (const { baseOffset, recordsCount, sizeBytes } of fetched.batches) {
+        if (baseOffset >= point.endOffset) break;
+        records += recordsCount;
+        sizes.set(sizeBytes, (sizes.get(sizeBytes) ?? 0) + 1);
+      }
+      offset = fetched.nextOffset;
+    }
+  }
+  return { records, sizes: [...sizes].sort(([a], [b]) => a - b) };
+}
+
+function summaryOf({ records, sizes }: Awaited<ReturnType<typeof countBatches>>, seconds: number) {
+  const batches = sum(sizes.map(([, count]) => count));
+  const bytes = sum(sizes.map(([size, count]) => size * count));
+  const rate = (count: number) => Math.round(count / seconds * 100) / 100;
+  const quantile = (share: number) => {
+    let seen = 0;
+    return sizes.find(([, count]) => (seen += count) >= batches * share)?.[0] ?? 0;
+  };
+  return {
+    records,
+    batches,
+    bytes,
+    recordsPerSecond: rate(records),
+    batchesPerSecond: rate(batches),
+    bytesPerSecond: Math.round(bytes / seconds),
+    medianBatchBytes: quantile(0.5),
+    p99BatchBytes: quantile(0.99),
+    maxBatchBytes: quantile(1),
+  };
+}
