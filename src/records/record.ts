@@ -176,6 +176,26 @@ export class RecordCursor {
     return headers;
   }
 
+  /** A view of the value of the last header with this name, without decoding the others; null without one. */
+  lastHeader(name: Uint8Array): Uint8Array | null {
+    const { payload } = this;
+    const reader = this.#reader;
+    let value: Uint8Array | null = null;
+    reader.position = this.#headersAt;
+    for (let left = this.#headersCount; left > 0; left--) {
+      const keyLength = reader.readVarint();
+      const keyAt = reader.skip(keyLength, this.endAt);
+      const length = reader.readVarint();
+      const at = reader.skip(Math.max(0, length), this.endAt);
+      let same = 0;
+      while (same < keyLength && payload[keyAt + same] === name[same]) same++;
+      if (same === keyLength && same === name.length) {
+        value = length < 0 ? null : payload.subarray(at, at + length);
+      }
+    }
+    return value;
+  }
+
   /** The current record as an object whose bytes are views of the payload. */
   record(): KafkaRecord {
     const { offset, timestamp, key, value, headers } = this;

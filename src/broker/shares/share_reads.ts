@@ -1,6 +1,6 @@
 /** Reads the log of a partition for a share group, from the disk or from remote storage. */
 
-import { decodeUtf8 } from "../../core/utf8.ts";
+import { encodeUtf8 } from "../../core/utf8.ts";
 import { type Steps, waitFor } from "../../core/steps.ts";
 import type { Long } from "../../core/long.ts";
 import type { OfferedBatch, OfferedRecord } from "../../coordinator/share/acquisition.ts";
@@ -8,7 +8,7 @@ import { ErrorCode } from "../../protocol/error_codes.ts";
 import { DELIVER_AT_HEADER } from "../../protocol/records/queue_headers.ts";
 import { batches, type BatchView } from "../../records/batch.ts";
 import { crc32c } from "../../records/crc32c.ts";
-import { RecordCursor, type RecordHeader } from "../../records/record.ts";
+import { RecordCursor } from "../../records/record.ts";
 import type { BrokerContext } from "../context.ts";
 import { type PartitionReadOptions, readPartition } from "../fetch/partition_reads.ts";
 import type { Partition } from "../partition.ts";
@@ -91,18 +91,24 @@ function recordsIn(batch: BatchView): OfferedRecord[] {
   if (batch.isControl) return records;
   for (const cursor = new RecordCursor(batch); cursor.next();) {
     const key = cursor.hasKey ? crc32c(cursor.payload, cursor.keyAt, cursor.keyEnd) | 0 : null;
-    records.push({ offset: cursor.offset, key, dueMs: dueTimeOf(cursor.headers) });
+    records.push({ offset: cursor.offset, key, dueMs: dueTimeOf(cursor.lastHeader(DELIVER_AT)) });
   }
   return records;
 }
 
+const DELIVER_AT = encodeUtf8(DELIVER_AT_HEADER);
 /** More digits are no time that anybody means. */
 const MAX_DIGITS = 15;
+const DIGIT_ZERO = 0x30;
 
-/** The time in the last header of that name; -1 when there is none, or it is not a whole number. */
-function dueTimeOf(headers: readonly RecordHeader[]): number {
-  const value = headers.findLast(({ key }) => key === DELIVER_AT_HEADER)?.value ?? null;
-  if (value === null || value.length > MAX_DIGITS) return -1;
-  const text = decodeUtf8(value, 0, value.length);
-  return /^\d+$/.test(text) ? Number(text) : -1;
+/** The time in a header's value; -1 when there is none, or it is not a whole number. */
+function dueTimeOf(value: Uint8Array | null): number {
+  if (value === null || value.length === 0 || value.length > MAX_DIGITS) return -1;
+  let time = 0;
+  for (let at = 0; at < value.length; at++) {
+    const digit = value[at]! - DIGIT_ZERO;
+    if (digit < 0 || digit > 9) return -1;
+    time = time * 10 + digit;
+  }
+  return time;
 }
