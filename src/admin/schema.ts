@@ -59,7 +59,7 @@ export function quoted(value: unknown): string {
 
 function fault(value: unknown, wanted: string): InvalidValue {
   return new InvalidValue(
-    value === undefined ? `is missing; wanted ${wanted}` : `${quoted(value)} is not ${wanted}`,
+    value === undefined ? `is missing; expected ${wanted}` : `${quoted(value)} is not ${wanted}`,
   );
 }
 
@@ -216,7 +216,7 @@ export function list<T>(
     read: (value) => {
       if (!Array.isArray(value)) throw fault(value, "a list");
       if (value.length < minItems || value.length > maxItems) {
-        throw new InvalidValue(`has ${value.length} elements; wanted ${bounds}`);
+        throw new InvalidValue(`has ${value.length} elements; expected ${bounds}`);
       }
       return value.map((one, index) => readAt(index, element, one));
     },
@@ -237,7 +237,7 @@ export function mapOf<T>(
       const fields = objectOf(value);
       const names = Object.keys(fields);
       if (names.length > maxProperties) {
-        throw new InvalidValue(`has ${names.length} fields; wanted at most ${maxProperties}`);
+        throw new InvalidValue(`has ${names.length} fields; expected at most ${maxProperties}`);
       }
       return Object.fromEntries(names.map((name) => [name, readAt(name, element, fields[name])]));
     },
@@ -328,7 +328,7 @@ export function struct<F extends Shape>(
         break;
       }
       if (atLeastOne !== undefined && atLeastOne.every((name) => given[name] === undefined)) {
-        throw new InvalidValue(`is missing; wanted ${atLeastOne.join(" or ")}`).inside(atLeastOne[0]!);
+        throw new InvalidValue(`is missing; expected ${atLeastOne.join(" or ")}`).inside(atLeastOne[0]!);
       }
       const result: Record<string, unknown> = {};
       for (const name of names) result[name] = readAt(name, fields[name]!, given[name]);
@@ -355,9 +355,9 @@ function respelled(
   for (const [name, value] of Object.entries(given)) {
     const known = aliases[name] ?? sameName(name, names);
     if (known === undefined) {
-      throw new InvalidValue(`is not a field; wanted ${names.join(", ")}`).inside(name);
+      throw new InvalidValue(`is an unknown field; expected ${names.join(", ")}`).inside(name);
     }
-    if (Object.hasOwn(result, known)) throw new InvalidValue(`${known} is there twice`).inside(name);
+    if (Object.hasOwn(result, known)) throw new InvalidValue(`${known} is given twice`).inside(name);
     result[known] = value;
   }
   return result;

@@ -286,7 +286,7 @@ Deno.test("bodies that are no records are refused, and say where", async () => {
     text: `{"value":1}\n\n{"value":1,"valeu":1}`,
     headers: { "content-type": "application/x-ndjson" },
   });
-  assert.match(detail, /^line 3: invalid body: \/valeu is not a field; wanted key, /);
+  assert.match(detail, /^line 3: invalid body: \/valeu is an unknown field; expected key, /);
   const list = await rest.refused(422, "POST", path, { text: "[]" });
   assert.equal(list.detail, "invalid body: [] is not an object");
   await rest.refused(404, "POST", path, { body: { value: 1, partition: 99 } });

@@ -85,11 +85,10 @@ function finderOf(term: string, ignoreCase: boolean): (bytes: Uint8Array | null 
   // Horspool's search: the last byte of each attempt says how far the next one may jump.
   const fold = Uint8Array.from({ length: 256 }, (_, byte) => ignoreCase ? lowerAscii(byte) : byte);
   const last = wanted.length - 1;
-  const jumps = new Uint16Array(256).fill(wanted.length);
-  for (let at = 0; at < last; at++) jumps[wanted[at]!] = last - at;
+  const jumps = Int32Array.from(fold, (byte) => last - wanted.subarray(0, last).lastIndexOf(byte));
   return (bytes) => {
     if (!bytes) return false;
-    for (let end = last; end < bytes.length; end += jumps[fold[bytes[end]!]!]!) {
+    for (let end = last; end < bytes.length; end += jumps[bytes[end]!]!) {
       let back = 0;
       while (back <= last && fold[bytes[end - back]!] === wanted[last - back]) back++;
       if (back > last) return true;

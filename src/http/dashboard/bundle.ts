@@ -4846,7 +4846,7 @@ function Holds({ holds }) {
   if (holds.length === 0)
     return /* @__PURE__ */ jsx("span", {
       class: "quiet",
-      children: "nobody"
+      children: "none"
     });
   return /* @__PURE__ */ jsxs(Fragment, {
     children: [
@@ -6454,7 +6454,7 @@ function parseConfigs(text) {
       continue;
     const equals = line.indexOf("=");
     if (equals < 1)
-      throw new Error(\`"\${line}" is not a config; wanted name=value\`);
+      throw new Error(\`"\${line}" is not a config; expected name=value\`);
     configs[line.slice(0, equals).trim()] = line.slice(equals + 1).trim();
   }
   return configs;

@@ -80,7 +80,7 @@ export class BodyReader {
       }
     } catch (error) {
       if (error instanceof Problem) throw error;
-      throw new Problem(400, `the body broke off: ${messageOf(error)}`);
+      throw new Problem(400, `the body is incomplete: ${messageOf(error)}`);
     } finally {
       held?.release();
     }
@@ -107,7 +107,7 @@ export class BodyReader {
   /** Rejects the body that has been arriving for longest. Throws a {@link Problem} when it is not slow. */
   #makePlace(places: number): void {
     const [oldest] = this.#waiting;
-    const problem = new Problem(503, `${places} bodies are coming already; http.max.requests allows no more`);
+    const problem = new Problem(503, `${places} bodies are being received; http.max.requests allows no more`);
     if (this.#parts.clock.monotonicMs() - oldest!.sinceMs < SLOW_MS) throw problem;
     this.#leave(oldest!);
     oldest!.reject(problem);
@@ -135,7 +135,7 @@ export class BodyReader {
     for (const one of this.#waiting) {
       if (nowMs - one.sinceMs < SLOWEST_MS) break;
       this.#leave(one);
-      one.reject(new Problem(400, `the body did not come within ${SLOWEST_MS} ms`));
+      one.reject(new Problem(400, `the body did not arrive within ${SLOWEST_MS} ms`));
     }
     if (this.#waiting.size > 0) this.#timer = this.#parts.timers.after(CHECK_INTERVAL_MS, () => this.#look());
   }
@@ -164,7 +164,7 @@ function decodeAs(charset: string, bytes: Uint8Array): string {
   try {
     decoder = new TextDecoder(charset, { fatal: true });
   } catch {
-    throw new Problem(415, `charset "${charset}" is not known here; wanted UTF-8`);
+    throw new Problem(415, `unsupported charset "${charset}"; expected UTF-8`);
   }
   try {
     return decoder.decode(bytes);

@@ -128,7 +128,7 @@ export class RestContext {
 
   /** Throws a {@link Problem} for requests that come when the node stops. */
   checkServing(): void {
-    if (this.#isStopping) throw new Problem(503, "the node is stopping; another one will do");
+    if (this.#isStopping) throw new Problem(503, "the server is stopping; try another node");
   }
 
   #open(): Cluster {

@@ -15,7 +15,7 @@ export class Limiter {
   /** Takes a slot, or throws a {@link Problem} with status 429. Call the returned function once to release it. */
   enter(): () => void {
     if (this.#count >= this.#most) {
-      throw new Problem(429, `${this.#most} ${this.#what} are under way; try again when some are done`);
+      throw new Problem(429, `${this.#most} ${this.#what} are in progress; try again later`);
     }
     this.#count++;
     let entered = true;

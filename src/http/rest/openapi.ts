@@ -48,7 +48,7 @@ export function openApiOf(routes: readonly Route[], info: DocumentInfo): Tree {
     info: {
       title: "Sluice REST interface",
       summary: "Topics, records, consumer groups and the cluster over HTTP.",
-      description: "Any node answers any request. Nothing here needs a client of Kafka.",
+      description: "Any node answers any request. No Kafka client is needed.",
       version: info.version,
       license: { name: "MIT", identifier: "MIT" },
     },

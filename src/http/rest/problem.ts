@@ -144,7 +144,7 @@ export function problemOf(error: unknown): Problem {
   if (error instanceof DecodeError) {
     return new Problem(500, error.message, { code: ErrorCode.CORRUPT_MESSAGE });
   }
-  return new Problem(500, "the request failed because of an error in Sluice; the log of the node says more");
+  return new Problem(500, "internal error in Sluice; see the server's log");
 }
 
 /** Rethrows errors that a route does not handle; the gate converts them. */

@@ -6,13 +6,13 @@ export const problemSchema = named(
   "Problem",
   struct({
     type: string({
-      description: "`urn:kafka:error:NAME`, or `about:blank` when no broker said it.",
+      description: "`urn:kafka:error:NAME`, or `about:blank` when the error is not from a broker.",
       format: "uri",
     }),
     title: string(),
     status: integer({ description: "The HTTP status." }),
-    detail: string({ description: "What was attempted, what was there and what was wanted." }),
-    instance: optional(string({ description: "The path that was asked for." })),
+    detail: string({ description: "The action, the invalid value and the expected one." }),
+    instance: optional(string({ description: "The requested path." })),
     error: optional(string({ description: "Kafka's name of the error." })),
     errorCode: optional(integer({ description: "Kafka's code of the error." })),
     retriable: optional(boolean({ description: "Whether the same request may succeed later." })),
@@ -20,5 +20,5 @@ export const problemSchema = named(
       at: string({ description: "A JSON Pointer into the body, or the name of a parameter." }),
       detail: string(),
     }))),
-  }, { description: "What went wrong (RFC 9457)." }),
+  }, { description: "An error (RFC 9457)." }),
 );

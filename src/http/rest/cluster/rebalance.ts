@@ -51,7 +51,7 @@ export const assignmentPlanRoute = route({
   needs: [ClusterRight.DESCRIBE, TopicRight.DESCRIBE],
   operationId: "assignmentPlan",
   tag: "Cluster",
-  summary: "What would be moved to give every broker its share",
+  summary: "Plans the moves that balance the brokers",
   query: { maxMoves },
   success: { status: 200, description: "The plan; no moves when there is nothing to gain.", schema: plan },
   async handle({ query }, rest) {
@@ -66,14 +66,14 @@ const rebalanceWish = struct({
       topic: topicName,
       partition: partitionIndex,
       to: nullable(list(integer({ minimum: 0, maximum: 2_147_483_647 }), {
-        description: "The brokers that are to have it, the preferred leader first; null takes a move back.",
+        description: "The new brokers, the preferred leader first; null cancels a move.",
         minItems: 1,
         maxItems: MAX_REPLICAS,
       })),
     }),
-    { description: "What to move where, instead of the plan.", minItems: 1, maxItems: MAX_MOVES },
+    { description: "Explicit moves instead of the plan.", minItems: 1, maxItems: MAX_MOVES },
   )),
-  dryRun: optional(boolean({ description: "Only say what would be moved." })),
+  dryRun: optional(boolean({ description: "Only show the moves." })),
 });
 type RebalanceWish = Infer<typeof rebalanceWish>;
 
@@ -84,7 +84,7 @@ export const rebalanceRoute = route({
   operationId: "rebalance",
   tag: "Cluster",
   summary: "Begins to move partitions",
-  description: "Without `moves`, does what the plan says now. `/cluster/status` shows how far the moves are.",
+  description: "Without `moves`, runs the current plan. `/cluster/status` shows the progress.",
   body: rebalanceWish,
   isBodyOptional: true,
   success: {
@@ -99,7 +99,7 @@ export const rebalanceRoute = route({
         problem: optional(problemSchema),
       })),
     }),
-    also: { 200: "Nothing was to be moved, or only asked for." },
+    also: { 200: "A dry run, or there was nothing to move." },
   },
   problems: [404, 409, 422],
   handle: ({ body, sender }, rest) => rest.alone((cluster) => rebalance(cluster, body, sender)),

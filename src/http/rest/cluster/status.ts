@@ -17,19 +17,19 @@ import {
 } from "../../../admin/schema.ts";
 
 const time = (description: string) =>
-  nullable(integer({ description: `${description} In Unix milliseconds; null when that never was.` }));
+  nullable(integer({ description: `${description} In Unix milliseconds; null for never.` }));
 
 const quorumReplica = named(
   "QuorumReplica",
   struct({
     id: integer(),
-    isVoter: boolean({ description: "Otherwise it only follows." }),
+    isVoter: boolean({ description: "False for an observer." }),
     logEndOffset: integer(),
     lag: integer({ description: "How many metadata records it is behind the leader." }),
     lastFetchMs: time("When it last fetched."),
     lastCaughtUpMs: time("When it last had everything."),
     isRemoved: boolean({
-      description: "It runs although it was taken out of the cluster, and waits to be let in.",
+      description: "It was removed from the cluster, still runs, and waits to be admitted.",
     }),
     endpoint: nullable(struct({ name: string(), host: string(), port: integer() })),
   }),
@@ -43,9 +43,9 @@ const broker = named(
     port: integer(),
     rack: nullable(string()),
     state: oneOf(["alive", "fenced", "draining", "drained"]),
-    leaders: integer({ description: "How many partitions it leads." }),
-    replicas: integer({ description: "Of how many partitions it has a replica." }),
-    sizeBytes: nullable(integer({ description: "What its replicas take; null when it does not answer." })),
+    leaders: integer({ description: "The number of partitions that it leads." }),
+    replicas: integer({ description: "The number of its replicas." }),
+    sizeBytes: nullable(integer({ description: "The size of its replicas; null when it does not respond." })),
     lostDirectories: list(string({ description: "A log directory whose disk has failed." })),
   }),
 );
@@ -58,8 +58,8 @@ const reassignment = named(
     replicas: list(integer()),
     adding: list(integer()),
     removing: list(integer()),
-    leaderBytes: nullable(integer({ description: "What the leader has." })),
-    movedBytes: nullable(integer({ description: "What the replicas that come have together." })),
+    leaderBytes: nullable(integer({ description: "The size of the leader's replica." })),
+    movedBytes: nullable(integer({ description: "The total size of the new replicas." })),
     progress: nullable(number({ description: "From 0 to 1." })),
   }),
 );
@@ -70,8 +70,8 @@ export const clusterStatusRoute = route({
   needs: [ClusterRight.DESCRIBE, TopicRight.DESCRIBE],
   operationId: "clusterStatus",
   tag: "Cluster",
-  summary: "Brokers, controllers, what is under-replicated or offline, and the moves under way",
-  description: "What parts of a cluster in trouble do not tell is null.",
+  summary: "Describes brokers, controllers, unhealthy partitions and running moves",
+  description: "Values that a failing cluster does not return are null.",
   success: {
     status: 200,
     description: "The cluster.",

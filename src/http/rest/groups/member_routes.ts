@@ -41,7 +41,7 @@ const REBALANCE_TIMEOUT_MS = 60_000;
 const MAX_ID_LENGTH = 32_000;
 
 const memberId = string({
-  description: "What registering has given.",
+  description: "From the response of `register`.",
   minLength: 1,
   maxLength: MAX_ID_LENGTH,
 });
@@ -70,14 +70,20 @@ export const registerMemberRoute = route({
   params: { group: groupId },
   body: struct({
     topics: optional(
-      list(topicName, { description: "What the member wants to read.", minItems: 1, maxItems: 1_000 }),
+      list(topicName, {
+        description: "The topics that the member subscribes to.",
+        minItems: 1,
+        maxItems: 1_000,
+      }),
     ),
     consumerId,
-    memberId: optional(nullable(string({ description: "Of an earlier answer.", maxLength: MAX_ID_LENGTH }))),
+    memberId: optional(
+      nullable(string({ description: "From an earlier response.", maxLength: MAX_ID_LENGTH })),
+    ),
     groupInstanceId: instanceId,
     sessionTimeoutMs: withDefault(
       integer({
-        description: "After so long without a heartbeat the member counts as gone, in milliseconds.",
+        description: "The session timeout in milliseconds.",
         minimum: 1_000,
         maximum: 1_800_000,
       }),
@@ -98,7 +104,7 @@ export const registerMemberRoute = route({
       assigned: list(assignedPartitions),
       committed: list(
         struct({ topic: string(), partition: partitionIndex, offset: long(), metadata: string() }),
-        { description: "The positions in these partitions, where there are any." },
+        { description: "The committed offsets of these partitions." },
       ),
     }),
   },
@@ -147,13 +153,13 @@ async function joining<T>(
     return await rest.alone(join, rest.waiting);
   } catch (error) {
     if (!(error instanceof NetworkError) || error.code !== "closed") throw error;
-    throw new Problem(503, `group "${group}" did not come to rest within ${REBALANCE_TIMEOUT_MS} ms`);
+    throw new Problem(503, `group "${group}" did not finish its rebalance within ${REBALANCE_TIMEOUT_MS} ms`);
   }
 }
 
 function unknownMember(group: string, consumerId: string | undefined): Problem {
   return consumerId === undefined
-    ? new Problem(422, "wanted what registering has answered, or the consumerId that registered")
+    ? new Problem(422, "expected the memberId and generationId from register, or the registered consumerId")
     : new Problem(404, `"${consumerId}" has not registered in group "${group}" at this node`);
 }
 
@@ -163,7 +169,7 @@ export const heartbeatRoute = route({
   needs: [GroupRight.READ],
   operationId: "sendHeartbeat",
   tag: "Consumer groups",
-  summary: "Says that a member lives",
+  summary: "Sends the heartbeat of a member",
   params: { group: groupId },
   body: struct({
     consumerId,
@@ -203,7 +209,7 @@ export const leaveGroupRoute = route({
   needs: [GroupRight.READ],
   operationId: "leaveGroup",
   tag: "Consumer groups",
-  summary: "Takes a member out of a group, so that the others need not wait for its session to end",
+  summary: "Removes a member from a group without waiting for its session timeout",
   params: { group: groupId },
   body: struct({ memberId: optional(memberId), consumerId, groupInstanceId: instanceId }),
   success: { status: 204, description: "The member is not in the group any more." },
@@ -234,13 +240,12 @@ export const commitRoute = route({
   operationId: "commitOffset",
   tag: "Consumer groups",
   summary: "Commits the position of a group in a partition",
-  description:
-    "A member says who it is. Without a member, positions can be set while nobody is in the group.",
+  description: "A member sends its ids. Without them, a commit only works while the group has no members.",
   params: { group: groupId, topic: topicName, partition: partitionIndex },
   body: struct({
     offset: long({ description: "Of the next record to read.", minimum: 0 }),
     metadata: optional(
-      nullable(string({ description: "Whatever is to be kept beside it.", maxLength: 32_767 })),
+      nullable(string({ description: "Any text to store with the offset.", maxLength: 32_767 })),
     ),
     consumerId,
     memberId: optional(nullable(memberId)),
@@ -263,7 +268,7 @@ export const commitRoute = route({
     const errorCode = result?.errorCode ?? ErrorCode.UNKNOWN_SERVER_ERROR;
     if (errorCode !== ErrorCode.NONE) {
       const isAnonymous = errorCode === ErrorCode.UNKNOWN_MEMBER_ID && committer.memberId === "";
-      const detail = isAnonymous ? "somebody is in the group; wanted memberId and generationId" : null;
+      const detail = isAnonymous ? "the group has members; expected memberId and generationId" : null;
       throw new BrokerError(`commit ${topic}-${partition} for group "${group}"`, errorCode, detail);
     }
     return { body: undefined };

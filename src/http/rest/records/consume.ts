@@ -66,10 +66,9 @@ export const consumeRoute = route({
   needs: [TopicRight.READ],
   operationId: "consume",
   tag: "Records",
-  summary: "Records of a partition from an offset on",
-  description:
-    "Answers at once with what there is. Only when there is nothing does it wait, as long as `timeout` " +
-    "says. The `nextOffset` of an answer is where the next request goes on.",
+  summary: "Reads records of a partition from an offset",
+  description: "Returns the existing records at once. Without any, it waits as long as `timeout` " +
+    "says. The next request continues at `nextOffset`.",
   params: { topic: topicName, partition: partitionIndex },
   query: {
     offset: positionOr("earliest"),
@@ -92,9 +91,9 @@ export const consumeRoute = route({
       topic: string(),
       partition: partitionIndex,
       records: list(storedRecord),
-      nextOffset: integer({ description: "Where to go on." }),
+      nextOffset: integer({ description: "The offset for the next request." }),
       startOffset: integer({ description: "The first offset of the partition." }),
-      endOffset: integer({ description: "Where the partition ended when the request came." }),
+      endOffset: integer({ description: "The end offset at the time of the request." }),
     }),
   },
   problems: [404, 422],

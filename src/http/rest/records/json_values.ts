@@ -27,7 +27,7 @@ export function bytesOf(
 ): Uint8Array | null {
   if (base64 !== undefined) {
     if (value !== undefined) {
-      throw new InvalidValue(`is there beside ${name}Base64; wanted one of them`).inside(name);
+      throw new InvalidValue(`conflicts with ${name}Base64; expected one of them`).inside(name);
     }
     return base64Bytes(`${name}Base64`, base64);
   }

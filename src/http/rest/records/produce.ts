@@ -31,9 +31,9 @@ const LINES_TYPE = "application/x-ndjson";
 const place = {
   topic: string(),
   partition: partitionIndex,
-  offset: nullable(integer({ description: "Null when the broker does not tell, as with acks of 0." })),
+  offset: nullable(integer({ description: "Null when it is unknown, as with acks=0." })),
   timestamp: long({
-    description: "Unix milliseconds: its own, or the broker's where the topic wants that.",
+    description: "Unix milliseconds: the record's, or the broker's with LogAppendTime.",
   }),
 };
 const stored = named("Stored", struct(place));
@@ -44,14 +44,14 @@ const outcome = named(
     offset: optional(place.offset),
     timestamp: optional(place.timestamp),
     problem: optional(problemSchema),
-  }, { description: "What became of one record: where it is stored, or the problem." }),
+  }, { description: "The result for one record: its offset, or an error." }),
 );
 const outcomes = named(
   "Outcomes",
   struct({
     topic: string(),
-    stored: integer({ description: "How many records are stored." }),
-    failed: integer({ description: "How many are not." }),
+    stored: integer({ description: "The number of stored records." }),
+    failed: integer({ description: "The number of failed records." }),
     records: list(outcome, { description: "One for each record, in their order." }),
   }),
 );
@@ -65,13 +65,13 @@ export const produceRoute = route({
   summary: "Stores a record, or many",
   description:
     "A body is one record, an object with `records`, or a record a line (NDJSON). Records of one " +
-    "partition stay in their order. A topic that is not there is created when the brokers create topics by " +
-    "themselves. When only some records of many are stored, the answer is a 207 that says which.",
+    "partition stay in their order. A missing topic is created if the brokers create topics by " +
+    "themselves. When only some records are stored, the status is 207 and the response says which.",
   params: { topic: topicName },
   query: {
     acks: withDefault(
       oneOf(acksNames, {
-        description: "Whether to wait for all replicas in sync, for the leader, or for nobody.",
+        description: "Whether to wait for all replicas in sync, for the leader, or not at all.",
       }),
       "all",
     ),

@@ -26,7 +26,7 @@ export const newRecords = named(
     records: list(newRecord, { minItems: 1, maxItems: MAX_BATCH_RECORDS }),
     keySchema: optional(schemaChoice),
     valueSchema: optional(schemaChoice),
-  }, { description: "Records to store. The schemas are for all that name none themselves." }),
+  }, { description: "Records to store. The schemas apply to records without their own." }),
 );
 
 /** Records without a schema are written unchanged. */
@@ -61,7 +61,7 @@ export function recordsOf(
 /** Records of HTTP come from this node, while programs run with the permissions of their sender. */
 function refusePrograms({ topic }: Destination): void {
   if (topic !== PROGRAMS_TOPIC) return;
-  throw new Problem(403, `topic "${topic}" is not written over HTTP; wanted "sluice stream deploy"`);
+  throw new Problem(403, `topic "${topic}" cannot be written over HTTP; use "sluice stream deploy"`);
 }
 
 /** Converts errors to a {@link Problem}. */
@@ -83,9 +83,9 @@ export async function recordsOfLines(text: string, to: Destination): Promise<Sen
   const { http } = to.rest;
   const lines = text.split("\n").map((line, index) => ({ text: line.trim(), number: index + 1 }))
     .filter((line) => line.text !== "");
-  if (lines.length === 0) throw new Problem(422, "there is no record; wanted one a line");
+  if (lines.length === 0) throw new Problem(422, "the body has no record; expected one on each line");
   if (lines.length > MAX_BATCH_RECORDS) {
-    throw new Problem(413, `there are ${lines.length} records; wanted at most ${MAX_BATCH_RECORDS}`);
+    throw new Problem(413, `there are ${lines.length} records; expected at most ${MAX_BATCH_RECORDS}`);
   }
   const nowMs = http.clock.wallMs();
   const work = { loop: http, what: WORK };

@@ -2,8 +2,8 @@
 
 import type { TopicPartition } from "../../../client/leaders.ts";
 import type { ProducerRecord } from "../../../client/producer/options.ts";
+import type { FetchedRecord } from "../../../client/consumer/fetched.ts";
 import { recordFields } from "../../../admin/records/record_fields.ts";
-import type { ReadableRecord } from "../../../registry/readable_records.ts";
 import type { Long } from "../../../core/long.ts";
 import { SCHEMA_TYPES } from "../../../schemas/schema.ts";
 import { partitionIndex, timestamp } from "../../../admin/fields.ts";
@@ -27,7 +27,7 @@ import { schemaChoice } from "./schema_writer.ts";
 import { bytesOf, shownBytes, type ValueFormat } from "./json_values.ts";
 
 const base64 = (what: string) =>
-  string({ description: `The ${what} as base64, for bytes that are no text.`, format: "byte" });
+  string({ description: `The ${what} as base64, for bytes that are not UTF-8.`, format: "byte" });
 const bytesNote =
   "A string stands for its UTF-8 bytes, null for none, any other JSON value for its JSON text.";
 
@@ -39,7 +39,7 @@ const MAX_HEADERS = 1_000;
 const header = named(
   "RecordHeader",
   struct({
-    key: string({ description: "The name of the header; it may be there several times." }),
+    key: string({ description: "The name of the header; it may be repeated." }),
     value: optional(anyJson({ description: bytesNote })),
     valueBase64: optional(base64("value")),
   }),
@@ -58,16 +58,16 @@ export const newRecord = named(
     headers: optional(either("an object, or a list of objects with key and value", [
       list(header, { maxItems: MAX_HEADERS }),
       mapOf(anyJson(), { maxProperties: MAX_HEADERS }),
-    ], { description: "An object, or a list where a name is there several times or a value is base64." })),
+    ], { description: "An object, or a list when a name is repeated or a value is base64." })),
     partition: optional(nullable(partitionIndex)),
     timestamp: optional(nullable(timestamp)),
     topic: optional(string({ description: READ_ONLY })),
     offset: optional(integer({ description: READ_ONLY })),
     keyProblem: optional(string({ description: READ_ONLY })),
     valueProblem: optional(string({ description: READ_ONLY })),
-    decodedKey: optional(anyJson({ description: `${READ_ONLY} The key is then stored as it is beside it.` })),
+    decodedKey: optional(anyJson({ description: `${READ_ONLY} The original bytes of the key are stored.` })),
     decodedValue: optional(
-      anyJson({ description: `${READ_ONLY} The value is then stored as it is beside it.` }),
+      anyJson({ description: `${READ_ONLY} The original bytes of the value are stored.` }),
     ),
   }, {
     description: "A record to store, also in the form in which others are read. A null value is a tombstone.",
@@ -119,11 +119,11 @@ const usedSchema = named(
   }, { description: "The schema that a key or value was written with." }),
 );
 const decoded = (what: string) =>
-  optional(anyJson({ description: `What the schema makes of the ${what}; left out where it has none.` }));
+  optional(anyJson({ description: `The decoded ${what}; missing without a schema.` }));
 const problem = (what: string) =>
   optional(
     string({
-      description: `Why the ${what} is not decoded although it names a schema, or what is odd in it.`,
+      description: `Why the ${what} is not decoded although it names a schema, or a warning about it.`,
     }),
   );
 
@@ -135,9 +135,9 @@ export const storedRecord = named(
     partition: partitionIndex,
     offset: integer({ minimum: 0 }),
     timestamp: long({ description: "Unix milliseconds; -1 when it has none." }),
-    key: optional(anyJson({ description: "Null for none; left out when it is no text." })),
+    key: optional(anyJson({ description: "Null for none; missing when it is not UTF-8." })),
     keyBase64: optional(base64("key")),
-    value: optional(anyJson({ description: "Null for a tombstone; left out when it is no text." })),
+    value: optional(anyJson({ description: "Null for a tombstone; missing when it is not UTF-8." })),
     valueBase64: optional(base64("value")),
     headers: list(header),
     decodedKey: decoded("key"),
@@ -152,9 +152,10 @@ export const storedRecord = named(
 /** A stored record as JSON. */
 export type RecordJson = Infer<typeof storedRecord>;
 
-/** A record for `jsonPieceSteps`. It keeps views of long keys and values. */
-export function recordJson(record: ReadableRecord, place: TopicPartition, format: ValueFormat): RecordJson {
-  return recordFields(record, place, {
+/** A record without its decoded parts, for `jsonPieceSteps`. It keeps views of long keys and values. */
+export function recordJson(record: FetchedRecord, place: TopicPartition, format: ValueFormat): RecordJson {
+  const { offset, timestamp, key, value, headers } = record;
+  return recordFields({ offset, timestamp, key, value, headers }, place, {
     show: (name, bytes) => shownBytes(name, bytes, format),
     showHeader: (name, bytes) => shownBytes(name, bytes, format === "json" ? "text" : format),
   });

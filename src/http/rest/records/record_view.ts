@@ -8,7 +8,12 @@ import type { TopicPartition } from "../../../client/leaders.ts";
 import type { Loop } from "../../../core/runner.ts";
 import type { FoundSchema } from "../../../registry/found_schemas.ts";
 import type { PlainType } from "../../../registry/plain_types.ts";
-import { type Decoded, type ReadableRecord, ReadableRecords } from "../../../registry/readable_records.ts";
+import {
+  type Decoded,
+  decodedFields,
+  type ReadableRecord,
+  ReadableRecords,
+} from "../../../registry/readable_records.ts";
 import { foundSchema, type SchemaFinder } from "../../../registry/schema_finder.ts";
 import { findNamed } from "../../../registry/schema_named.ts";
 import { parseSubject } from "../../../registry/subjects.ts";
@@ -105,15 +110,18 @@ export class RecordView {
     this.#storedBytes += (record.key?.length ?? 0) + (record.value?.length ?? 0);
     return {
       ...recordJson(record, place, this.#options.format),
-      ...this.#schemaField(record.decodedKey, place.topic, "key"),
-      ...this.#schemaField(record.decodedValue, place.topic, "value"),
+      ...this.#decodedFields(record.decodedKey, place.topic, "key"),
+      ...this.#decodedFields(record.decodedValue, place.topic, "value"),
     };
   }
 
-  #schemaField(decoded: Decoded | undefined, topic: string, part: RecordPart): object | undefined {
+  #decodedFields(decoded: Decoded | undefined, topic: string, part: RecordPart): object | undefined {
     this.#decodedLength += decoded?.json?.length ?? 0;
-    if (!decoded?.json || decoded.schema === null) return undefined;
-    return { [`${part}Schema`]: this.#schemaJson(decoded.schema, topic, part) };
+    if (!decoded?.json || decoded.schema === null) return decodedFields(part, decoded);
+    return {
+      ...decodedFields(part, decoded),
+      [`${part}Schema`]: this.#schemaJson(decoded.schema, topic, part),
+    };
   }
 
   /** The schema as a version of the topic's own subject, or else of another one that the sender may see. */

@@ -40,13 +40,13 @@ export const schemaChoice = named(
   "SchemaChoice",
   struct({
     id: optional(integer({ description: "Its id in the schema registry.", minimum: 0 })),
-    subject: optional(string({ description: "The newest version of a subject, unless `version` is there." })),
+    subject: optional(string({ description: "The newest version of a subject, unless `version` is given." })),
     version: optional(integer({ minimum: 1 })),
     schema: optional(string({
       description:
         "The text of a schema. A new one is registered under `subject`, or else under the topic's.",
     })),
-    type: optional(oneOf(SCHEMA_TYPES, { description: "That of `schema`; AVRO unless told." })),
+    type: optional(oneOf(SCHEMA_TYPES, { description: "The type of `schema`; AVRO by default." })),
     message: optional(string({ description: "A message of a Protobuf schema that is not the first one." })),
   }, {
     description: "The schema to write with, by its id, by its subject, or as a text.",
@@ -124,7 +124,7 @@ function* partsOf(
       if (!writers[part].has(choice)) {
         const text = `${part} ${JSON.stringify(choice)}`;
         if (byText.size === MAX_SCHEMAS && !byText.has(text)) {
-          throw new Problem(413, `the records name too many schemas; wanted at most ${MAX_SCHEMAS}`);
+          throw new Problem(413, `the records name too many schemas; expected at most ${MAX_SCHEMAS}`);
         }
         byText.set(text, byText.get(text) ?? (yield* waitFor(findWriter(choice, part, to))));
         writers[part].set(choice, byText.get(text)!);
@@ -142,7 +142,7 @@ function* partsOf(
 /** Refuses fields that contradict the schema of the key or value. */
 function checkAlone(record: NewRecord, part: RecordPart): void {
   if (record[`${part}Base64`] !== undefined) {
-    throw new InvalidValue(`is there beside ${part}Schema; wanted ${part} as JSON`).inside(`${part}Base64`);
+    throw new InvalidValue(`conflicts with ${part}Schema; expected ${part} as JSON`).inside(`${part}Base64`);
   }
   const { headers = [] } = record;
   const names = Array.isArray(headers) ? headers.map(({ key }) => key) : Object.keys(headers);
@@ -226,7 +226,7 @@ async function registered(
   { sender, topic, part }: Destination & { readonly part: RecordPart },
 ): Promise<StoredSchema> {
   if (id !== undefined || version !== undefined) {
-    throw new SchemaError("an id or a version is there beside the text of the schema; wanted one of them");
+    throw new SchemaError("an id or a version conflicts with the text of the schema; expected one of them");
   }
   const name = subject ?? `${topic}-${part}`;
   if (!isValidSubject(name)) throw refusals.invalidSubject(name);

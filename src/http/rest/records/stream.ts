@@ -44,13 +44,13 @@ export const streamRoute = route({
   summary: "Follows a topic: records as server-sent events",
   description:
     "Each record is an event `record` with the same JSON as in other answers. An event `problem` tells " +
-    "why a stream ends early, an event `end` that `limit` is reached. `Last-Event-ID` goes on after an event.",
+    "why a stream ends early, an event `end` that `limit` is reached. `Last-Event-ID` resumes after an event.",
   params: { topic: topicName },
   query: {
     from: positionOr("latest"),
     partition: optional(partitionList),
     ...searchParams,
-    limit: optional(integer({ description: "Ends the stream after so many records.", minimum: 1 })),
+    limit: optional(integer({ description: "Ends the stream after this many records.", minimum: 1 })),
     ...viewParams,
     isolation: isolationParam,
   },
@@ -104,7 +104,7 @@ async function startOffsets(
   const places = wanted.map((index) => ({ topic, partition: index }));
   if (from.at === "offset") {
     if (places.length !== 1) {
-      throw new Problem(422, "an offset means one partition; wanted partition=N beside it");
+      throw new Problem(422, "an offset needs exactly one partition; expected partition=N");
     }
     await startingPoint(cluster, places[0]!, from, isolation);
   }

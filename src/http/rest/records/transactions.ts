@@ -38,7 +38,7 @@ const newTransaction = named(
   "NewTransaction",
   struct({
     topics: mapOf(list(newRecord, { minItems: 1, maxItems: MAX_BATCH_RECORDS }), {
-      description: "The records by the topics that they are for.",
+      description: "The records by topic.",
       maxProperties: MAX_TOPICS,
     }),
   }),
@@ -51,7 +51,9 @@ const place = struct({
 });
 const committed = named(
   "Committed",
-  struct({ topics: mapOf(list(place)) }, { description: "Where the records are, in their order." }),
+  struct({ topics: mapOf(list(place)) }, {
+    description: "The partition and offset of each record, in their order.",
+  }),
 );
 
 /** A record and the topic that it is for. */
@@ -67,9 +69,8 @@ export const transactionRoute = route({
   operationId: "produceAtomically",
   tag: "Records",
   summary: "Stores records of several topics, all or none",
-  description:
-    "Consumers of committed records see all of them or none. When the answer is a problem, none of them counts; " +
-    "only after a 503 or 504 that may be open.",
+  description: "Consumers of committed records see all of them or none. After an error none is committed; " +
+    "after a 503 or 504 the result is unknown.",
   rawBody: { contentTypes: { [JSON_TYPE]: newTransaction } },
   success: { status: 200, description: "Everything is stored.", schema: committed },
   problems: [404, 413, 422],
@@ -91,9 +92,9 @@ async function addressedIn(body: unknown, rest: RestContext, sender: Sender): Pr
   const nowMs = rest.http.clock.wallMs();
   const { topics } = readValue(newTransaction, body);
   const count = sum(Object.values(topics).map((ofTopic) => ofTopic.length));
-  if (count === 0) throw new Problem(422, "there is no record; wanted at least one");
+  if (count === 0) throw new Problem(422, "the body has no record; expected at least one");
   if (count > MAX_BATCH_RECORDS) {
-    throw new Problem(413, `there are ${count} records; wanted at most ${MAX_BATCH_RECORDS}`);
+    throw new Problem(413, `there are ${count} records; expected at most ${MAX_BATCH_RECORDS}`);
   }
   const records: Addressed[] = [];
   for (const [topic, ofTopic] of Object.entries(topics)) {

@@ -58,18 +58,18 @@ Deno.test("what is left out has its default or is undefined", () => {
 Deno.test("a fault says where it is, what was there and what was wanted", () => {
   const cases: [unknown, string, RegExp][] = [
     [7, "", /^7 is not an object$/],
-    [{}, "/name", /is missing; wanted text/],
+    [{}, "/name", /is missing; expected text/],
     [{ name: "ABC" }, "/name", /"ABC" is not text .* matches/],
     [{ name: "abcdef" }, "/name", /at most 5 characters/],
     [{ name: "a", count: 1.5 }, "/count", /1\.5 is not a whole number from 0 to 9/],
     [{ name: "a", count: 10 }, "/count", /10 is not/],
     [{ name: "a", tags: ["x", 1] }, "/tags/1", /1 is not text/],
-    [{ name: "a", tags: ["x", "y", "z"] }, "/tags", /has 3 elements; wanted at most 2/],
+    [{ name: "a", tags: ["x", "y", "z"] }, "/tags", /has 3 elements; expected at most 2/],
     [{ name: "a", limits: { "a/b~": "x" } }, "/limits/a~1b~0", /"x" is not a number/],
-    [{ name: "a", limits: { a: 1, b: 2, c: 3 } }, "/limits", /has 3 fields; wanted at most 2/],
+    [{ name: "a", limits: { a: 1, b: 2, c: 3 } }, "/limits", /has 3 fields; expected at most 2/],
     [{ name: "a", kind: "c" }, "/kind", /"c" is not one of a, b/],
     [{ name: "a", isOpen: "true" }, "/isOpen", /"true" is not true or false/],
-    [{ name: "a", nmae: 1 }, "/nmae", /is not a field; wanted name, count/],
+    [{ name: "a", nmae: 1 }, "/nmae", /is an unknown field; expected name, count/],
   ];
   for (const [value, pointer, message] of cases) {
     const fault = faultOf(order, value);

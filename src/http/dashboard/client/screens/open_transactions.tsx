@@ -13,7 +13,7 @@ const SHOWN = 10;
 const SHOWN_PLACES = 5;
 
 function Holds({ holds }: { holds: readonly BlockedPartition[] }) {
-  if (holds.length === 0) return <span class="quiet">nobody</span>;
+  if (holds.length === 0) return <span class="quiet">none</span>;
   return (
     <>
       {holds.slice(0, SHOWN_PLACES).map(({ topic, partition, offset, waiting }) => (

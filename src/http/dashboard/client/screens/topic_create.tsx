@@ -14,7 +14,7 @@ function parseConfigs(text: string): Record<string, string> {
   for (const line of text.split("\n").map((one) => one.trim())) {
     if (line === "") continue;
     const equals = line.indexOf("=");
-    if (equals < 1) throw new Error(`"${line}" is not a config; wanted name=value`);
+    if (equals < 1) throw new Error(`"${line}" is not a config; expected name=value`);
     configs[line.slice(0, equals).trim()] = line.slice(equals + 1).trim();
   }
   return configs;
