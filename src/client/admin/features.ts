@@ -39,6 +39,15 @@ export async function describeFeatures(cluster: Cluster): Promise<Feature[]> {
   });
 }
 
+/** The finalized level of one feature, as any broker has it; 0 while it is off or unknown. */
+export async function featureLevel(cluster: Cluster, name: string): Promise<number> {
+  const answer = await cluster.sendToAny(apiVersions, {
+    clientSoftwareName: "sluice",
+    clientSoftwareVersion: cluster.options.softwareVersion,
+  });
+  return answer.finalizedFeatures?.find((one) => one.name === name)?.maxVersionLevel ?? 0;
+}
+
 /** Raises all of the levels or none. The controller checks them against every registered node. */
 export async function raiseFeatures(
   cluster: Cluster,

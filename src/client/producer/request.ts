@@ -16,6 +16,8 @@ export interface RequestSettings {
   readonly acks: number;
   readonly timeoutMs: number;
   readonly transactionalId: string | null;
+  /** Whether the client itself adds partitions to the transaction. */
+  readonly addsPartitions: boolean;
   /** The id of a topic, or undefined when it is not known. */
   topicIdOf(topic: string): string | undefined;
 }
@@ -35,8 +37,8 @@ export function produceRequestOf(batches: readonly ProducerBatch[], settings: Re
     sizeBytes += bytes.length + 16;
     addTo(byTopic, topic, { index: partition, records: bytes });
   }
-  const { transactionalId } = settings;
-  let maxVersion = transactionalId === null ? produce.request.versions.max : LAST_TRANSACTION_VERSION;
+  const { transactionalId, addsPartitions } = settings;
+  let maxVersion = addsPartitions ? LAST_TRANSACTION_VERSION : produce.request.versions.max;
   const topicData = [...byTopic].map(([name, partitionData]) => {
     const topicId = settings.topicIdOf(name) ?? ZERO_UUID;
     if (topicId === ZERO_UUID) maxVersion = Math.min(maxVersion, LAST_VERSION_WITH_NAMES);

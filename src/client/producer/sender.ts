@@ -109,6 +109,7 @@ export class Sender {
       acks: options.acks,
       timeoutMs: options.requestTimeoutMs,
       transactionalId: options.transaction?.id ?? null,
+      addsPartitions: options.transaction?.protocol === 1,
       topicIdOf: (topic) => cluster.known(topic)?.topicId,
     };
   }

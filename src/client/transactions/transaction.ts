@@ -1,7 +1,8 @@
 /**
  * A transaction of a producer (KIP-98): partitions are added at its coordinator before the first write, and at the
  * end all records are committed or aborted. Later records belong to the next transaction, until another producer
- * takes over the id. It uses the first protocol, which brokers of all versions support.
+ * takes over the id. In the second protocol (KIP-890) the brokers add the partitions, and each transaction has an epoch
+ * of its own, so that a late batch cannot become part of the next one.
  */
 
 import { asError } from "../../core/errors.ts";
@@ -27,6 +28,8 @@ import {
 
 /** The last versions of the first protocol. */
 const LAST_VERSION = { addPartitions: 3, addOffsets: 3, end: 4 } as const;
+/** The version of EndTxn in the second protocol. */
+const END_VERSION = 5;
 /**
  * A producer has already found the leader of each partition that it adds, so the coordinator will learn about a new
  * topic soon.
@@ -41,7 +44,9 @@ const WEAKER_REASONS = [
 
 export class Transaction {
   readonly id: string;
-  readonly identity: ProducerIdentity;
+  readonly protocol: 1 | 2;
+  /** In the second protocol it changes at the end, and the next records need a new `Producer`. */
+  identity: ProducerIdentity;
   /** The transaction timeout after which the coordinator aborts, in milliseconds. */
   readonly timeoutMs: number;
   readonly #cluster: Cluster;
@@ -54,11 +59,12 @@ export class Transaction {
   failure: Error | null = null;
 
   private constructor(
-    id: string,
+    { transactionalId, protocol = 1 }: TransactionOptions,
     { identity, timeoutMs }: TakenId,
     parts: { readonly cluster: Cluster; readonly coordinator: CoordinatorClient },
   ) {
-    this.id = id;
+    this.id = transactionalId;
+    this.protocol = protocol;
     this.identity = identity;
     this.timeoutMs = timeoutMs;
     this.#coordinator = parts.coordinator;
@@ -73,7 +79,7 @@ export class Transaction {
       kind: "transaction",
     });
     const taken = await takeTransactionalId(cluster, coordinator, { ...options, action: "begin" });
-    return new Transaction(transactionalId, taken, { cluster, coordinator });
+    return new Transaction(options, taken, { cluster, coordinator });
   }
 
   /** Whether a partition is part of the transaction. */
@@ -84,21 +90,25 @@ export class Transaction {
   /** Adds partitions to the transaction. {@link failure} has the error if that fails. */
   async enter(places: readonly TopicPartition[]): Promise<void> {
     try {
-      const response = await askForTransaction(this.#coordinator, addPartitionsToTxn, {
-        v3AndBelowTransactionalId: this.id,
-        v3AndBelowProducerId: this.identity.id,
-        v3AndBelowProducerEpoch: this.identity.epoch,
-        v3AndBelowTopics: requestTopics(places, ({ partition }) => partition),
-      }, {
-        errorOf: reasonIn,
-        passing: MISSING_TOPIC_ERRORS,
-        version: LAST_VERSION.addPartitions,
-      });
-      mustSucceed(`continue transaction "${this.id}"`, { errorCode: reasonIn(response) });
+      if (this.protocol === 1) await this.#addPartitions(places);
       for (const place of places) this.#entered.add(keyOf(place));
     } catch (error) {
       this.failure ??= asError(error);
     }
+  }
+
+  async #addPartitions(places: readonly TopicPartition[]): Promise<void> {
+    const response = await askForTransaction(this.#coordinator, addPartitionsToTxn, {
+      v3AndBelowTransactionalId: this.id,
+      v3AndBelowProducerId: this.identity.id,
+      v3AndBelowProducerEpoch: this.identity.epoch,
+      v3AndBelowTopics: requestTopics(places, ({ partition }) => partition),
+    }, {
+      errorOf: reasonIn,
+      passing: MISSING_TOPIC_ERRORS,
+      version: LAST_VERSION.addPartitions,
+    });
+    mustSucceed(`continue transaction "${this.id}"`, { errorCode: reasonIn(response) });
   }
 
   /**
@@ -109,7 +119,8 @@ export class Transaction {
     if (offsets.length === 0) return;
     const { groupId } = committer;
     try {
-      if (!this.#groups.has(groupId)) await this.#enterGroup(groupId);
+      if (this.protocol === 1 && !this.#groups.has(groupId)) await this.#addGroup(groupId);
+      this.#groups.add(groupId);
       let coordinator = this.#groupCoordinators.get(groupId);
       if (coordinator === undefined) {
         coordinator = new CoordinatorClient(this.#cluster, groupId, { shared: true });
@@ -122,7 +133,7 @@ export class Transaction {
     }
   }
 
-  async #enterGroup(groupId: string): Promise<void> {
+  async #addGroup(groupId: string): Promise<void> {
     const answer = await askForTransaction(this.#coordinator, addOffsetsToTxn, {
       transactionalId: this.id,
       producerId: this.identity.id,
@@ -130,7 +141,6 @@ export class Transaction {
       groupId,
     }, { version: LAST_VERSION.addOffsets });
     mustSucceed(`add offsets of group "${groupId}" to transaction "${this.id}"`, answer);
-    this.#groups.add(groupId);
   }
 
   /** Commits the transaction. Throws {@link BrokerError} when that fails or the result is unknown. */
@@ -152,8 +162,9 @@ export class Transaction {
         producerId: this.identity.id,
         producerEpoch: this.identity.epoch,
         committed,
-      }, { version: LAST_VERSION.end });
+      }, { version: this.protocol === 1 ? LAST_VERSION.end : END_VERSION });
       mustSucceed(`${committed ? "commit" : "abort"} transaction "${this.id}"`, answer);
+      if (this.protocol === 2) this.identity = { id: answer.producerId, epoch: answer.producerEpoch };
       this.#entered.clear();
       this.#groups.clear();
     }

@@ -9,9 +9,10 @@ import { BrokerError } from "../errors.ts";
 import type { CoordinatorClient } from "../group/coordinator_client.ts";
 import { type Committer, type OffsetToCommit, topicsOf } from "../group/group_offsets.ts";
 import type { ProducerIdentity } from "../producer/queue.ts";
+import { askForTransaction } from "./transactional_id.ts";
 
-/** The last version of the first protocol, for which the client adds the group to the transaction (KIP-890). */
-const LAST_VERSION = 4;
+/** By protocol. From version 5 on the broker adds the group to the transaction (KIP-890). */
+const VERSIONS = { 1: 4, 2: 5 } as const;
 /** The group's coordinator may learn about a new topic later than the member that reads it. */
 const MISSING_TOPIC_ERRORS: ReadonlySet<number> = new Set([ErrorCode.UNKNOWN_TOPIC_OR_PARTITION]);
 
@@ -19,6 +20,7 @@ const MISSING_TOPIC_ERRORS: ReadonlySet<number> = new Set([ErrorCode.UNKNOWN_TOP
 interface OpenTransaction {
   readonly id: string;
   readonly identity: ProducerIdentity;
+  readonly protocol: 1 | 2;
 }
 
 /**
@@ -27,11 +29,11 @@ interface OpenTransaction {
  */
 export async function commitInTransaction(
   coordinator: CoordinatorClient,
-  { id, identity }: OpenTransaction,
+  { id, identity, protocol }: OpenTransaction,
   { groupId, memberId, generationId, groupInstanceId }: Committer,
   offsets: readonly OffsetToCommit[],
 ): Promise<void> {
-  const response = await coordinator.ask(txnOffsetCommit, {
+  const response = await askForTransaction(coordinator, txnOffsetCommit, {
     transactionalId: id,
     groupId,
     producerId: identity.id,
@@ -44,7 +46,7 @@ export async function commitInTransaction(
     lane: "offsets",
     errorOf: (response) => refusalIn(response)?.errorCode ?? ErrorCode.NONE,
     passing: MISSING_TOPIC_ERRORS,
-    version: LAST_VERSION,
+    version: VERSIONS[protocol],
   });
   const refusal = refusalIn(response);
   if (refusal === undefined) return;

@@ -20,6 +20,8 @@ export interface TransactionOptions {
   readonly timeoutMs: number;
   /** The identity that this producer has had: it is fenced when another producer has taken over since (KIP-360). */
   readonly previous?: ProducerIdentity | undefined;
+  /** The version of the transaction protocol: 1 by default; 2 needs `transaction.version` 2 (KIP-890). */
+  readonly protocol?: 1 | 2;
 }
 
 /** The producer id and epoch of a transactional id. */

@@ -73,7 +73,9 @@ export class TransactionalProducer {
   async commit(): Promise<void> {
     assert(this.#isOpen, "a transaction begins before it is committed");
     await this.#producer.flush();
+    const { identity } = this.#transaction;
     await this.#transaction.commit();
+    if (this.#transaction.identity !== identity) this.#restartSequences();
     this.#isOpen = false;
   }
 
@@ -84,8 +86,14 @@ export class TransactionalProducer {
     // The sequence numbers have gaps now, so they restart in a new epoch (KIP-360).
     const previous = this.#transaction.identity;
     this.#transaction = await Transaction.begin(this.#cluster, { ...this.#options, previous });
-    this.#producer = new Producer(this.#cluster, { ...this.#options, transaction: this.#transaction });
+    this.#restartSequences();
     this.#isOpen = false;
+  }
+
+  /** Each epoch begins with the sequence number 0. */
+  #restartSequences(): void {
+    this.#producer.abort();
+    this.#producer = new Producer(this.#cluster, { ...this.#options, transaction: this.#transaction });
   }
 
   /**
