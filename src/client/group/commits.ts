@@ -6,8 +6,8 @@ import type { Cluster } from "../cluster.ts";
 import { BrokerError } from "../errors.ts";
 import { NO_GENERATION } from "./consumer_protocol.ts";
 import type { CoordinatorClient } from "./coordinator_client.ts";
-import { commitOffsets, type OffsetToCommit } from "./group_offsets.ts";
-import type { Membership } from "./membership.ts";
+import { commitOffsets, type Committer, type OffsetToCommit } from "./group_offsets.ts";
+import type { GroupMembership } from "./membership.ts";
 import type { GroupConsumerOptions } from "./options.ts";
 import type { ReadPositions } from "./read_positions.ts";
 import { keyOf } from "./topic_partitions.ts";
@@ -15,13 +15,18 @@ import { keyOf } from "./topic_partitions.ts";
 interface CommitsParts {
   readonly cluster: Cluster;
   readonly coordinator: CoordinatorClient;
-  readonly membership: Membership;
+  readonly membership: GroupMembership;
   readonly positions: ReadPositions;
   readonly options: GroupConsumerOptions;
 }
 
 /** How long the last commit may take while other members wait for this one. */
 const LAST_COMMIT_TIMEOUT_MS = 5_000;
+
+export function notAMember(groupId: string): BrokerError {
+  const why = "the consumer is no longer in the group, so its partitions may be reassigned";
+  return new BrokerError(`commit offsets for group "${groupId}"`, ErrorCode.UNKNOWN_MEMBER_ID, why);
+}
 
 export class Commits {
   readonly #parts: CommitsParts;
@@ -61,26 +66,36 @@ export class Commits {
     await this.#running;
   }
 
+  /** The member as a commit names it. Throws {@link BrokerError} when it is not in the group. */
+  committer(): Committer {
+    const { membership: { memberId, generationId }, options: { groupId, groupInstanceId } } = this.#parts;
+    // The coordinator takes such a commit for one of an administrator, and may accept it.
+    if (generationId === NO_GENERATION) throw notAMember(groupId);
+    return { groupId, memberId, generationId, groupInstanceId };
+  }
+
   /** Throws {@link BrokerError} when the coordinator refuses one of the offsets; the others may be committed. */
   async commit(
     offsets: readonly OffsetToCommit[],
     options: { readonly timeoutMs?: number } = {},
   ): Promise<void> {
     if (offsets.length === 0) return;
-    const { coordinator, membership, positions, options: { groupId, groupInstanceId } } = this.#parts;
-    const { memberId, generationId } = membership;
-    // The coordinator takes such a commit for one of an administrator, and may accept it.
-    if (generationId === NO_GENERATION) {
-      const why = "the consumer is no longer in the group, so its partitions may be reassigned";
-      throw new BrokerError(`commit offsets for group "${groupId}"`, ErrorCode.UNKNOWN_MEMBER_ID, why);
-    }
-    const committer = { groupId, memberId, generationId, groupInstanceId };
+    const { coordinator, membership, positions } = this.#parts;
+    const committer = this.committer();
+    const { groupId, generationId } = committer;
+    const { losses } = membership;
     const results = await commitOffsets(coordinator, committer, offsets, options);
     const refused = results.filter((one) => one.errorCode !== ErrorCode.NONE);
     const refusedKeys = new Set(refused.map(keyOf));
     positions.onCommitted(offsets.filter((one) => !refusedKeys.has(keyOf(one))));
     const [first] = refused;
     if (first === undefined) return;
+    // The coordinator has raised the epoch while the commit was on its way (KIP-848).
+    if (first.errorCode === ErrorCode.STALE_MEMBER_EPOCH) {
+      await membership.refreshEpoch?.();
+      const isNewer = membership.losses === losses && membership.generationId > generationId;
+      if (isNewer) return await this.commit(offsets, options);
+    }
     // The member may have joined again meanwhile; then the refusal concerns its earlier generation.
     if (generationId === membership.generationId) membership.onErrorCode(first.errorCode);
     throw new BrokerError(`commit the offset of ${keyOf(first)} for group "${groupId}"`, first.errorCode);

@@ -18,11 +18,12 @@ import { BrokerError, isRetriable } from "../errors.ts";
 import type { TopicPartition } from "../leaders.ts";
 import type { Assignor } from "./assignors/assignor.ts";
 import { encodeSubscription, NO_GENERATION, type TopicPartitions } from "./consumer_protocol.ts";
-import { Commits } from "./commits.ts";
+import { Commits, notAMember } from "./commits.ts";
+import { ConsumerMembership } from "./consumer_membership.ts";
 import { CoordinatorClient } from "./coordinator_client.ts";
-import { type CommittedOffset, fetchOffsets, type OffsetToCommit } from "./group_offsets.ts";
+import { type CommittedOffset, type Committer, fetchOffsets, type OffsetToCommit } from "./group_offsets.ts";
 import { Leader } from "./leader.ts";
-import { type Joined, Membership } from "./membership.ts";
+import { type GroupMembership, type Joined, Membership } from "./membership.ts";
 import { defaultGroupConsumerOptions, type GroupConsumerOptions, type RebalanceListener } from "./options.ts";
 import { ReadPositions } from "./read_positions.ts";
 import { countPartitions, flatten, keyOf, minus } from "./topic_partitions.ts";
@@ -39,7 +40,7 @@ export class GroupConsumer {
   readonly #options: GroupConsumerOptions;
   readonly #listener: RebalanceListener;
   readonly #coordinator: CoordinatorClient;
-  readonly #membership: Membership;
+  readonly #membership: GroupMembership;
   readonly #leader: Leader;
   readonly #fetcher: Fetcher;
   readonly #positions = new ReadPositions();
@@ -80,13 +81,16 @@ export class GroupConsumer {
     this.#topics = this.#options.topics;
     this.#listener = this.#options.listener;
     this.#coordinator = new CoordinatorClient(cluster, options.groupId);
-    this.#membership = new Membership({
+    const parts = {
       cluster,
       coordinator: this.#coordinator,
       options: this.#options,
       isAlive: () => this.#isIdle || this.#nowMs() - this.#lastIdleMs < this.#options.rebalanceTimeoutMs,
       onAttention: () => this.#wake(),
-    });
+    };
+    this.#membership = this.#options.protocol === "classic"
+      ? new Membership(parts)
+      : new ConsumerMembership(parts, () => this.#topics);
     this.#leader = new Leader(cluster);
     this.#commits = new Commits({
       cluster,
@@ -147,6 +151,18 @@ export class GroupConsumer {
   }
 
   /**
+   * Commits and follows rebalances for a caller that takes long with the last records of {@link next}. Resolves with
+   * whether the rest of them is still this member's to process. Rejects like {@link next}.
+   */
+  async keepUp(): Promise<boolean> {
+    if (this.#closed) return false;
+    const running = this.#attendToGroup();
+    this.#running = running.catch(() => {});
+    await running;
+    return this.#given !== null && !this.#closed;
+  }
+
+  /**
    * Confirms that the records of a partition below `offset` have been processed, before the next ones are requested.
    */
   processed(place: TopicPartition, offset: number): void {
@@ -184,6 +200,13 @@ export class GroupConsumer {
     await this.#commits.commit(offsets ?? this.#positions.uncommitted());
   }
 
+  /** The member and its processed offsets, for a transaction. Throws {@link BrokerError} when it is not in the group. */
+  progress(): { readonly committer: Committer; readonly offsets: readonly OffsetToCommit[] } {
+    // The member may have joined again, and still have the positions of partitions that it has lost.
+    if (!this.#isMember) throw notAMember(this.#options.groupId);
+    return { committer: this.#commits.committer(), offsets: this.#positions.uncommitted() };
+  }
+
   /** The committed offsets of the group; partitions without one are left out. */
   committed(places: readonly TopicPartition[]): Promise<CommittedOffset[]> {
     return fetchOffsets(this.#cluster, this.#coordinator, this.#options.groupId, places);
@@ -213,16 +236,20 @@ export class GroupConsumer {
 
   async #next(): Promise<FetchedRecords | null> {
     while (!this.#closed) {
-      this.#lastIdleMs = this.#nowMs();
-      if (this.#membership.failure !== null) throw this.#membership.failure;
-      await this.#followGroup();
-      if (this.#isMember) this.#wakeAt(Math.min(this.#commits.runIfDue(), this.#watchTopicsIfDue()));
+      await this.#attendToGroup();
       const fetched = await this.#read();
       if (fetched === null || !this.#positions.give(fetched)) continue;
       this.#given = fetched;
       return fetched;
     }
     return null;
+  }
+
+  async #attendToGroup(): Promise<void> {
+    this.#lastIdleMs = this.#nowMs();
+    if (this.#membership.failure !== null) throw this.#membership.failure;
+    await this.#followGroup();
+    if (this.#isMember) this.#wakeAt(Math.min(this.#commits.runIfDue(), this.#watchTopicsIfDue()));
   }
 
   /** Joins when needed, and applies the result. Partitions that the member keeps are read meanwhile. */
@@ -317,6 +344,7 @@ export class GroupConsumer {
     const added = minus(assigned, this.#owned);
     await this.#begin(flatten(added));
     this.#owned = assigned;
+    this.#membership.onReconciled?.();
     if (this.#toldNews < this.#news) {
       this.#membership.requestRejoin("the metadata changed while the member was joining");
     }
@@ -398,6 +426,7 @@ export class GroupConsumer {
   #drop(partitions: TopicPartitions): void {
     this.#owned = minus(this.#owned, partitions);
     for (const place of flatten(partitions)) {
+      if (this.#given !== null && keyOf(this.#given) === keyOf(place)) this.#given = null;
       this.#positions.stop(place);
       this.#fetcher.remove(place);
     }

@@ -42,14 +42,36 @@ export interface MemberVoice {
 
 /** A generation that the member is part of. */
 export interface Joined {
-  readonly assignor: Assignor;
+  readonly assignor: Pick<Assignor, "name">;
   readonly assigned: TopicPartitions;
   readonly isLeader: boolean;
   /** The value of {@link Membership.losses} when it began. */
   readonly losses: number;
 }
 
-interface MembershipParts {
+/** A membership as a consumer uses it, in either protocol. */
+export interface GroupMembership extends
+  Pick<
+    Membership,
+    | "memberId"
+    | "generationId"
+    | "losses"
+    | "isCooperative"
+    | "rejoinReason"
+    | "failure"
+    | "requestRejoin"
+    | "join"
+    | "onErrorCode"
+    | "stopJoining"
+    | "leave"
+  > {
+  /** The consumer now reads the partitions of the last join, and no others. */
+  onReconciled?(): void;
+  /** Resolves when {@link generationId} is the member's current epoch. */
+  refreshEpoch?(): Promise<void>;
+}
+
+export interface MembershipParts {
   readonly cluster: Cluster;
   readonly coordinator: CoordinatorClient;
   readonly options: MembershipOptions;

@@ -46,6 +46,8 @@ export interface RebalanceListener {
 /** The options of a consumer in a group. */
 export interface GroupConsumerOptions extends MembershipOptions {
   readonly topics: readonly string[];
+  /** With "consumer" (KIP-848) the coordinator has the assignor, the session timeout and the heartbeat interval. */
+  readonly protocol: "classic" | "consumer";
   /** The start position for partitions without a committed offset; those that are new are read from their start. */
   readonly startAt: Position;
   /** The interval of automatic commits, in milliseconds; null leaves them to the caller. */
@@ -58,6 +60,7 @@ export interface GroupConsumerOptions extends MembershipOptions {
 
 export const defaultGroupConsumerOptions: Omit<GroupConsumerOptions, "groupId" | "topics"> = {
   ...defaultMembershipOptions,
+  protocol: "classic",
   startAt: { at: "end" },
   autoCommitIntervalMs: 5_000,
   metadataMaxAgeMs: 60_000,

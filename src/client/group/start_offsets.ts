@@ -4,22 +4,29 @@ import { ErrorCode } from "../../protocol/error_codes.ts";
 import { describeShareGroupOffsets } from "../../protocol/messages/90_describe_share_group_offsets.ts";
 import { alterShareGroupOffsets } from "../../protocol/messages/91_alter_share_group_offsets.ts";
 import { mustSucceed } from "../errors.ts";
-import { requestTopics } from "../leaders.ts";
+import { partitionsByTopic, requestTopics, type TopicPartition } from "../leaders.ts";
 import type { CoordinatorClient } from "./coordinator_client.ts";
 import type { CommitResult, CommittedOffset, OffsetToCommit } from "./group_offsets.ts";
 
 /** The type, and the protocol type, of a share group. */
 export const SHARE_PROTOCOL = "share";
 
-/** The start offsets with their lags, without the partitions that no worker has fetched from. */
+/**
+ * The start offsets with their lags, without the partitions that no worker has fetched from. With `places`, only those
+ * are asked for, and an error of one of them throws.
+ */
 export async function fetchStartOffsets(
   coordinator: CoordinatorClient,
   groupId: string,
+  places?: readonly TopicPartition[],
 ): Promise<CommittedOffset[]> {
+  const topics = places &&
+    partitionsByTopic(places).map(({ topic, partitions }) => ({ topicName: topic, partitions }));
   const { groups } = await coordinator.ask(describeShareGroupOffsets, {
-    groups: [{ groupId, topics: null }],
+    groups: [{ groupId, topics: topics ?? null }],
   });
-  mustSucceed(`fetch the offsets of group "${groupId}"`, groups[0]!);
+  const checked = places === undefined ? [] : groups[0]!.topics.flatMap(({ partitions }) => partitions);
+  for (const one of [groups[0]!, ...checked]) mustSucceed(`fetch the offsets of group "${groupId}"`, one);
   return groups[0]!.topics.flatMap(({ topicName: topic, partitions }) =>
     partitions.filter(({ startOffset }) => startOffset >= 0).map((one) => ({
       topic,

@@ -1,0 +1,201 @@
+/**
+ * One member of a group with the consumer protocol (KIP-848). Its heartbeats bring the assignment, and tell the
+ * coordinator which partitions it has given up. For its consumer, each new assignment is a cooperative rebalance.
+ */
+
+import { asError, messageOf } from "../../core/errors.ts";
+import { uuidFromRandom } from "../../core/uuid.ts";
+import { NetworkError } from "../../platform/network.ts";
+import { ErrorCode, errorInfo } from "../../protocol/error_codes.ts";
+import { consumerGroupHeartbeat } from "../../protocol/messages/68_consumer_group_heartbeat.ts";
+import { BrokerError, isRetriable } from "../errors.ts";
+import { Gate } from "../gate.ts";
+import { Repeater } from "../repeater.ts";
+import { NO_GENERATION, type TopicPartitions } from "./consumer_protocol.ts";
+import { type AssignedTopic, HeartbeatPauses, JOIN_EPOCH, LEAVE_EPOCH } from "./heartbeats.ts";
+import type { GroupMembership, Joined, MembershipParts } from "./membership.ts";
+import { minus } from "./topic_partitions.ts";
+
+/** Partitions and topic names, both by topic id. */
+interface Assignment {
+  readonly byId: TopicPartitions;
+  readonly names: ReadonlyMap<string, string>;
+}
+
+const NOTHING: Assignment = { byId: new Map(), names: new Map() };
+/** A static member leaves with this epoch, and keeps its partitions until its session times out. */
+const STATIC_LEAVE_EPOCH = -2;
+const LEAVE_TIMEOUT_MS = 5_000;
+
+export class ConsumerMembership implements GroupMembership {
+  readonly isCooperative = true;
+  readonly memberId: string;
+  generationId = NO_GENERATION;
+  losses = 0;
+  rejoinReason: string | null = "first join";
+  failure: Error | null = null;
+  readonly #parts: MembershipParts;
+  readonly #topics: () => readonly string[];
+  readonly #heartbeats: Repeater;
+  readonly #pauses = new HeartbeatPauses();
+  readonly #news = new Gate();
+  /** The coordinator's last assignment, the last one that the consumer got, and the one that it has applied. */
+  #target = NOTHING;
+  #given = NOTHING;
+  #reconciled = NOTHING;
+  /** Why the last heartbeat had no response, or null. */
+  #outage: unknown = null;
+  /** No heartbeats are sent until {@link join}: the consumer may still read partitions that it has lost. */
+  #isPaused = true;
+  #hasLeft = false;
+
+  /** `topics` returns the current subscription. */
+  constructor(parts: MembershipParts, topics: () => readonly string[]) {
+    const { random, timers } = parts.cluster.options;
+    this.#parts = parts;
+    this.#topics = topics;
+    this.memberId = uuidFromRandom((length) => random.bytes(length));
+    this.#heartbeats = new Repeater(timers, () => this.#beat().finally(() => this.#news.open()));
+  }
+
+  /** The coordinator decides about rebalances, so this only tells it the subscription sooner. */
+  requestRejoin(): void {
+    if (this.generationId !== NO_GENERATION) void this.#heartbeats.run();
+  }
+
+  /** Joins if needed, and resolves with the current assignment. Throws like `Membership.join`. */
+  async join(): Promise<Joined> {
+    const { cluster: { options: { clock, requestTimeoutMs } }, options: { groupId } } = this.#parts;
+    const deadlineMs = clock.monotonicMs() + requestTimeoutMs;
+    while (this.generationId === NO_GENERATION) {
+      if (this.#hasLeft) throw new NetworkError("closed", `join group "${groupId}": the member is leaving`);
+      if (this.#isPaused) void this.#heartbeats.run();
+      this.#isPaused = false;
+      await this.#news.wait();
+      if (this.failure !== null) throw this.failure;
+      if (this.#outage !== null && clock.monotonicMs() > deadlineMs) throw this.#outage;
+    }
+    this.rejoinReason = null;
+    this.#given = this.#target;
+    const { byId, names } = this.#given;
+    const assigned = new Map([...byId].map(([topicId, partitions]) => [names.get(topicId)!, partitions]));
+    return { assignor: { name: "coordinator" }, assigned, isLeader: false, losses: this.losses };
+  }
+
+  onReconciled(): void {
+    this.#reconciled = this.#given;
+    this.requestRejoin();
+  }
+
+  async refreshEpoch(): Promise<void> {
+    if (this.generationId !== NO_GENERATION) await this.#heartbeats.run();
+  }
+
+  onErrorCode(code: number): void {
+    if (code !== ErrorCode.FENCED_MEMBER_EPOCH && code !== ErrorCode.UNKNOWN_MEMBER_ID) return;
+    this.#lose(`the coordinator responded with ${errorInfo(code).name}`);
+  }
+
+  stopJoining(): void {
+    this.#hasLeft = true;
+    this.#news.open();
+  }
+
+  async leave(): Promise<void> {
+    this.stopJoining();
+    this.#heartbeats.stop();
+    await this.#sendLeave();
+  }
+
+  async #sendLeave(): Promise<void> {
+    const { coordinator, cluster, options: { groupId, groupInstanceId: instanceId } } = this.#parts;
+    const memberEpoch = instanceId === null ? LEAVE_EPOCH : STATIC_LEAVE_EPOCH;
+    const request = { groupId, memberId: this.memberId, instanceId, memberEpoch };
+    // A running first heartbeat may have made it a member, but that is not worth a retry.
+    const timeoutMs = this.generationId === NO_GENERATION ? 0 : LEAVE_TIMEOUT_MS;
+    try {
+      await coordinator.ask(consumerGroupHeartbeat, request, {
+        timeoutMs,
+        requestTimeoutMs: LEAVE_TIMEOUT_MS,
+      });
+    } catch (error) {
+      cluster.options.logger.debug("could not leave the group", { groupId, reason: messageOf(error) });
+    }
+  }
+
+  /** Resolves with the pause before the next heartbeat; with null while the consumer must join first. */
+  async #beat(): Promise<number | null> {
+    const { cluster, isAlive, onAttention, options } = this.#parts;
+    if (this.generationId !== NO_GENERATION && !isAlive()) {
+      await this.#sendLeave();
+      this.#lose("poll timeout expired");
+    }
+    const { losses } = this;
+    if (this.#isPaused) return null;
+    try {
+      const { errorCode, errorMessage, memberEpoch, assignment, heartbeatIntervalMs } = await this.#send();
+      this.#outage = null;
+      this.onErrorCode(errorCode);
+      if (losses !== this.losses) return null;
+      if (errorCode !== ErrorCode.NONE) {
+        throw new BrokerError(`join group "${options.groupId}"`, errorCode, errorMessage);
+      }
+      this.generationId = memberEpoch;
+      const isKnown = assignment === null || await this.#take(assignment.topicPartitions, losses);
+      return this.#pauses.after(heartbeatIntervalMs, { isWaiting: !isKnown || this.#target.byId.size === 0 });
+    } catch (error) {
+      if (this.#hasLeft) return null;
+      if (isRetriable(error)) return this.#pauses.afterFailure(cluster.options.logger, this.#outage = error);
+      this.failure = asError(error);
+      onAttention();
+      return null;
+    }
+  }
+
+  /** Every heartbeat has all fields, so that a lost response loses no assignment. */
+  #send() {
+    const { coordinator, options: { groupId, groupInstanceId, rebalanceTimeoutMs } } = this.#parts;
+    // The consumer may begin to read a partition as soon as it has got it.
+    const owned = new Map(this.#reconciled.byId);
+    for (const [topicId, added] of minus(this.#given.byId, owned)) {
+      owned.set(topicId, [...owned.get(topicId) ?? [], ...added]);
+    }
+    return coordinator.ask(consumerGroupHeartbeat, {
+      groupId,
+      memberId: this.memberId,
+      memberEpoch: this.generationId === NO_GENERATION ? JOIN_EPOCH : this.generationId,
+      instanceId: groupInstanceId,
+      rebalanceTimeoutMs,
+      subscribedTopicNames: this.#topics(),
+      topicPartitions: [...owned].map(([topicId, partitions]) => ({ topicId, partitions })),
+    }, { timeoutMs: 0 });
+  }
+
+  /** Makes an assignment the target. Topics whose ids are not known yet are left out, and the result is false then. */
+  async #take(assigned: readonly AssignedTopic[], losses: number): Promise<boolean> {
+    const { cluster, onAttention } = this.#parts;
+    const nameOf = (id: string) =>
+      this.#target.names.get(id) ?? this.#topics().find((topic) => cluster.known(topic)?.topicId === id);
+    if (!assigned.every(({ topicId }) => nameOf(topicId) !== undefined)) {
+      await cluster.refresh(this.#topics());
+    }
+    if (losses !== this.losses) return false;
+    const known = assigned.filter(({ topicId, partitions }) => partitions.length > 0 && nameOf(topicId));
+    const byId = new Map(known.map(({ topicId, partitions }) => [topicId, partitions]));
+    if (minus(byId, this.#target.byId).size > 0 || minus(this.#target.byId, byId).size > 0) {
+      this.#target = { byId, names: new Map(known.map(({ topicId }) => [topicId, nameOf(topicId)!])) };
+      this.rejoinReason ??= "the assignment changed";
+      onAttention();
+    }
+    return known.length === assigned.length;
+  }
+
+  #lose(reason: string): void {
+    this.losses++;
+    this.generationId = NO_GENERATION;
+    this.#target = this.#given = this.#reconciled = NOTHING;
+    this.#isPaused = true;
+    this.rejoinReason = reason;
+    this.#parts.onAttention();
+  }
+}

@@ -1,0 +1,44 @@
+/** The common parts of heartbeats in groups whose coordinator assigns the partitions (KIP-848, KIP-932). */
+
+import { messageOf } from "../../core/errors.ts";
+import type { Logger } from "../../core/logger.ts";
+
+export const JOIN_EPOCH = 0;
+export const LEAVE_EPOCH = -1;
+
+/** The partitions of one topic in a heartbeat. */
+export interface AssignedTopic {
+  readonly topicId: string;
+  readonly partitions: readonly number[];
+}
+
+const FIRST_PAUSE_MS = 20;
+const GROWTH = 1.5;
+const MAX_RETRY_PAUSE_MS = 1_000;
+
+/** Chooses the pause before the next heartbeat, in milliseconds. */
+export class HeartbeatPauses {
+  #shortMs = FIRST_PAUSE_MS;
+  #failures = 0;
+
+  /** A member that waits for its first partitions asks sooner: only a later heartbeat can bring them. */
+  after(intervalMs: number, { isWaiting }: { readonly isWaiting: boolean }): number {
+    this.#failures = 0;
+    if (isWaiting) return this.short(intervalMs);
+    this.#shortMs = FIRST_PAUSE_MS;
+    return intervalMs;
+  }
+
+  /** Warns when the pauses have reached their maximum; a new or moving coordinator answers before. */
+  afterFailure(logger: Logger, error: unknown): number {
+    const pauseMs = FIRST_PAUSE_MS * 2 ** this.#failures++;
+    if (pauseMs < MAX_RETRY_PAUSE_MS) return pauseMs;
+    logger.warn("the group coordinator does not respond", { reason: messageOf(error) });
+    return MAX_RETRY_PAUSE_MS;
+  }
+
+  /** A pause that grows with each call. */
+  short(maxMs = MAX_RETRY_PAUSE_MS): number {
+    return this.#shortMs = Math.min(this.#shortMs * GROWTH, maxMs);
+  }
+}
