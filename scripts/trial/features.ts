@@ -57,6 +57,13 @@ async function groupAndTransaction({ run }: Bench): Promise<void> {
   assert.equal(await run("consume bills --group billing --committed -n 1"), "two\n");
 }
 
+async function queue({ session, run, bootstrap }: Bench): Promise<void> {
+  await run("produce jobs --delay 1ms", "job\n");
+  const copy = Deno.build.os === "windows" ? "sort" : "/bin/cat";
+  const printed = await session.run(`work jobs -b ${bootstrap} --connect-timeout 60s --exit -- ${copy}`);
+  assert.equal(printed.trim(), "job");
+}
+
 const SCHEMAS = {
   "order.avsc": '{"type":"record","name":"Order","fields":[{"name":"id","type":"int"}]}',
   "order.json":
@@ -179,6 +186,7 @@ export const FEATURES: Readonly<Record<string, (bench: Bench) => Promise<void>>>
   "records with each codec": codecs,
   "a cluster file and CSV": clusterFileAndCsv,
   "a group and a transaction": groupAndTransaction,
+  "a worker with a command": queue,
   "Avro, JSON Schema and Protobuf": registry,
   "a folder as store": folderAsStore,
   "credentials for S3": bucketCredentials,

@@ -74,6 +74,7 @@ export const catalog: Group = {
     ]),
     command("produce", "Send lines or JSON as records", () => import("./produce/command.ts")),
     command("consume", "Print the records of topics", () => import("./consume/command.ts")),
+    command("work", "Run a command for each record of a queue", () => import("./work/command.ts")),
     group("group", "List, describe, reset and delete consumer and share groups", [
       command("list", "List the groups of a cluster", () => import("./group/list.ts")),
       command("describe", "Show offsets, lag and members", () => import("./group/describe.ts")),

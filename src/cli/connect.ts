@@ -5,7 +5,7 @@ import { UnreachableError } from "../client/errors.ts";
 import { UsageError } from "../core/errors.ts";
 import type { Logger } from "../core/logger.ts";
 import { VERSION } from "../core/version.ts";
-import { formatAddress, parseAddress } from "../platform/address.ts";
+import { formatAddress, parseAddresses } from "../platform/address.ts";
 import { type Address, NetworkError } from "../platform/network.ts";
 import type { Access } from "./access.ts";
 import { accessFlags, accessFlagsOfTopics } from "./access_flags.ts";
@@ -16,20 +16,15 @@ import { duration, message, option, optional, string, valueOf, withDefault } fro
 import { outputFlags } from "./output.ts";
 
 const DEFAULT_BOOTSTRAP: readonly Address[] = [{ host: "127.0.0.1", port: 9092 }];
-const DEFAULT_PORT = 9092;
 /** How long brokers may be unreachable before a command gives up, in milliseconds. */
 const CONNECT_TIMEOUT_MS = 3_000;
 /** Shorter ones are hardly meant. */
 const SHORT_TIMEOUT_MS = 100;
 const REQUEST_TIMEOUT_MS = 30_000;
 
-/** Addresses separated by commas; a port that is left out is Kafka's. */
-export function parseAddresses(text: string): readonly Address[] {
-  const parts = text.split(",").map((part) => part.trim()).filter((part) => part !== "");
-  if (parts.length === 0) throw new UsageError(`invalid broker list "${text}"; expected HOST:PORT,...`);
-  return parts.map((part) =>
-    /^[^:[\]]+$/.test(part) ? { host: part, port: DEFAULT_PORT } : parseAddress(part)
-  );
+function timeoutFlag(name: `--${string}`) {
+  const description = message`Timeout for reaching a broker, such as 500ms or 1m (default: 3s).`;
+  return withDefault(option(name, duration, { description }), CONNECT_TIMEOUT_MS);
 }
 
 const placeFlags = {
@@ -43,15 +38,15 @@ const placeFlags = {
         message`Bootstrap brokers; one reachable broker is enough. Default: SLUICE_BOOTSTRAP, or 127.0.0.1:9092.`,
     }),
   ),
-  timeout: withDefault(
-    option("--timeout", duration, {
-      description: message`Timeout for reaching a broker, such as 500ms or 1m (default: 3s).`,
-    }),
-    CONNECT_TIMEOUT_MS,
-  ),
+  timeout: timeoutFlag("--timeout"),
 };
 
 export const connectionFlags = { ...placeFlags, ...accessFlags };
+
+/** The same for a command whose --timeout has another meaning. */
+export function connectionFlagsWithTimeout(name: `--${string}`) {
+  return { ...connectionFlags, timeout: timeoutFlag(name) };
+}
 
 /** The flags of commands that print what a cluster has. */
 export const resultFlags = { ...connectionFlags, ...outputFlags };

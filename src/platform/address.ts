@@ -43,3 +43,12 @@ export function isWildcard(host: string): boolean {
 export function isLoopback(host: string): boolean {
   return host.toLowerCase() === "localhost" || host === "::1" || /^127(\.\d{1,3}){3}$/.test(host);
 }
+
+const KAFKA_PORT = 9092;
+
+/** Addresses separated by commas; a port that is left out is Kafka's. */
+export function parseAddresses(text: string): readonly Address[] {
+  const parts = text.split(",").map((part) => part.trim()).filter((part) => part !== "");
+  if (parts.length === 0) throw new UsageError(`invalid broker list "${text}"; expected HOST:PORT,...`);
+  return parts.map((part) => /^[^:[\]]+$/.test(part) ? { host: part, port: KAFKA_PORT } : parseAddress(part));
+}

@@ -8,6 +8,7 @@ import { parseEscapes } from "../escapes.ts";
 import {
   argument,
   choice,
+  duration,
   integer,
   message,
   multiple,
@@ -74,6 +75,10 @@ const flags = {
   partition: optional(option("-p", "--partition", integer({ metavar: "N", min: 0 }), {
     description: message`Send all records to this partition. By default the key selects the partition.`,
   })),
+  delayMs: optional(option("--delay", duration, {
+    description:
+      message`Make each record due after this time, such as 5m. Workers of "sluice work" wait for it; ordinary consumers see the record at once.`,
+  })),
   ...producerFlags,
   transaction: toggle(
     "--transaction",
@@ -101,6 +106,7 @@ export const produceCommand = defineCommand({
     ["sluice produce users --format csv --key-column id -f users.csv", "Rows as JSON objects"],
     [`sluice produce orders -n 100 --template '{"id":{{n}}}'`, "Test data"],
     ["sluice produce orders -f day.txt --transaction", "Send a file atomically"],
+    ["echo photo.png | sluice produce jobs --delay 5m", "A job for later"],
     ["sluice produce orders --schema order.avsc -f orders.jsonl", "Encode JSON lines as Avro"],
     ["sluice consume a --format json --exit | sluice produce b --format json", "Copy a topic"],
   ],

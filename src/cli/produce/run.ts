@@ -4,6 +4,7 @@ import { topicConfigValues } from "../../client/admin/configs.ts";
 import type { Cluster } from "../../client/cluster.ts";
 import type { DeliveryReport, ProducerRecord } from "../../client/producer/options.ts";
 import { Producer } from "../../client/producer/producer.ts";
+import { dueAt } from "../../client/share/due_time.ts";
 import { humanBytes, withCommas } from "../../core/amounts.ts";
 import { UsageError } from "../../core/errors.ts";
 import { withCluster } from "../connect.ts";
@@ -220,11 +221,12 @@ async function feed(
   { lines, maxLineBytes, make, writer, interrupts }: Input,
 ): Promise<void> {
   const { clock, timers } = context.platform;
-  const { topic, rate } = options;
+  const { topic, rate, delayMs } = options;
   const startMs = clock.monotonicMs();
   const send = (record: ProducerRecord) => {
     tally.underWay++;
-    return producer.send(topic, placed(record, options, cluster));
+    const timed = delayMs === undefined ? record : dueAt(record, clock.wallMs() + delayMs);
+    return producer.send(topic, placed(timed, options, cluster));
   };
   /** Lines that are encoded together, by their numbers. */
   const drafts = new Map<number, Draft>();

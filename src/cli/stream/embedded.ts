@@ -5,6 +5,7 @@ import { type PlacedRow, queryStore, type StoreQuery } from "../../client/stream
 import { messageOf, UsageError } from "../../core/errors.ts";
 import type { Logger } from "../../core/logger.ts";
 import { currentPlatform, currentProcess } from "../../platform/adapters/current.ts";
+import { parseAddresses } from "../../platform/address.ts";
 import { checked } from "../../stream/dsl/options.ts";
 import { type Duration, msOf } from "../../stream/dsl/windows.ts";
 import type { Program } from "../../stream/program.ts";
@@ -19,7 +20,6 @@ import type {
 } from "../../stream/service.ts";
 import { topologyOf } from "../../stream/subtopologies.ts";
 import { storedText, valueOfStored } from "../../stream/values.ts";
-import { parseAddresses } from "../connect.ts";
 import { type CliContext, sayLine } from "../context.ts";
 import { parseUrl } from "../shared/schemas/registry_url.ts";
 import { checkedApplicationId, type InstanceOptions, withInstance, withStreamConfig } from "./instance.ts";

@@ -1,0 +1,71 @@
+/** `sluice work`: its flags. */
+
+import { UsageError } from "../../core/errors.ts";
+import { defineCommand, type ValuesOf } from "../command.ts";
+import { connectionFlagsWithTimeout, type ConnectionOptions } from "../connect.ts";
+import {
+  argument,
+  duration,
+  integer,
+  message,
+  multiple,
+  option,
+  optional,
+  string,
+  toggle,
+  valueOf,
+  withDefault,
+} from "../options.ts";
+
+/** The message has no part of the URL, which may contain a secret. */
+function parseServiceUrl(text: string): URL {
+  const url = URL.canParse(text) ? new URL(text) : null;
+  if (url !== null && /^https?:$/.test(url.protocol)) return url;
+  throw new UsageError("invalid URL; expected one that begins with http:// or https://");
+}
+
+const flags = {
+  topic: argument(string({ metavar: "TOPIC" })),
+  words: multiple(argument(string({ metavar: "COMMAND" }), {
+    description: message`The command and its arguments, after --.`,
+  })),
+  post: optional(option("--post", valueOf("URL", parseServiceUrl), {
+    description:
+      message`Send each record to this service instead. A status of 2xx accepts the record, 422 rejects it, and any other retries it.`,
+  })),
+  group: optional(option("-g", "--group", string({ metavar: "GROUP" }), {
+    description: message`The share group, whose workers share the records (default: TOPIC-workers).`,
+  })),
+  parallel: withDefault(
+    option("-P", "--parallel", integer({ metavar: "N", min: 1, max: 10_000 }), {
+      description: message`Run at most this many jobs at once (default: 1).`,
+    }),
+    1,
+  ),
+  jobTimeoutMs: optional(option("--timeout", duration, {
+    description: message`Stop and retry a job that takes longer, such as 30s or 5m (default: no limit).`,
+  })),
+  rejectCode: optional(option("--reject-code", integer({ metavar: "N", min: 1, max: 599 }), {
+    description: message`The exit code or HTTP status that rejects a record (default: 65, or 422).`,
+  })),
+  exit: toggle(
+    ["-e", "--exit"],
+    message`Exit when every record is finished, including those that are not due yet or that other workers hold.`,
+  ),
+};
+
+/** The options of `sluice work`. */
+export type WorkOptions = ValuesOf<typeof flags> & ConnectionOptions;
+
+export const workCommand = defineCommand({
+  options: flags,
+  sharedOptions: connectionFlagsWithTimeout("--connect-timeout"),
+  description:
+    message`Runs a command for each record of a topic, as a member of a share group. The command gets the value on standard input, and the key and headers in SLUICE_KEY and SLUICE_HEADER_NAME. Exit code 0 accepts the record, 65 rejects it, and any other retries it. On SIGTERM or Ctrl-C the running jobs finish first.`,
+  examples: [
+    ["sluice work jobs -- ./resize.sh", "One job after the other"],
+    ["sluice work jobs --parallel 8 --timeout 5m --exit -- ./resize.sh", "Work off the backlog, then exit"],
+    ["sluice work jobs --post http://127.0.0.1:3000/resize", "Let a service do the jobs"],
+  ],
+  run: async (options, context) => await (await import("./run.ts")).runWork(options, context),
+});

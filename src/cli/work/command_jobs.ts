@@ -1,0 +1,85 @@
+/** Runs a command for each record. The record reaches it as input and as variables, never as an argument. */
+
+import type { Delivery, Outcome } from "../../client/share/locks.ts";
+import { messageOf, UsageError } from "../../core/errors.ts";
+import { sum } from "../../core/lists.ts";
+import { encodeUtf8 } from "../../core/utf8.ts";
+import { isExecutable, type RunningCommand, startCommand } from "../../platform/adapters/user_command.ts";
+import { within } from "../../platform/within.ts";
+import type { CliContext } from "../context.ts";
+import { CommandError } from "../exit.ts";
+import type { WorkOptions } from "./command.ts";
+import { ACCEPTED, failure, fieldsOf, type Jobs, OPTIONAL_FIELD } from "./jobs.ts";
+
+const PREFIX = "SLUICE_";
+/** EX_DATAERR of sysexits.h: "the input data was incorrect". */
+const REJECT_CODE = 65;
+/** Linux starts no process with a longer variable than 128 KiB. */
+const MAX_VARIABLE_BYTES = 120_000;
+/** How long a command may take to end after SIGTERM. */
+const KILL_AFTER_MS = 2_000;
+/** How much of the end of standard error is kept for the reason. */
+const DETAIL_LENGTH = 500;
+
+export function commandJobs(words: readonly string[], options: WorkOptions, context: CliContext): Jobs {
+  const { jobTimeoutMs, rejectCode = REJECT_CODE } = options;
+  const { process, platform: { timers } } = context;
+  if (rejectCode > 255) {
+    throw new UsageError(`--reject-code is ${rejectCode}; expected an exit code up to 255`);
+  }
+  // A mistyped command would use up the deliveries of a record.
+  if (!isExecutable(words[0]!)) throw new CommandError(`cannot run "${words[0]}": no such executable file`);
+  // A job may start a worker, whose own jobs must not see the outer record.
+  const inherited = Object.entries(process.environment())
+    .filter(([name]) => !(name.startsWith(PREFIX) && OPTIONAL_FIELD.test(name.slice(PREFIX.length))));
+  const running = new Set<RunningCommand>();
+
+  /** The exit code or signal; null after the timeout. */
+  async function endOf(command: RunningCommand): Promise<number | string | null> {
+    running.add(command);
+    try {
+      const end =
+        await (jobTimeoutMs === undefined ? command.ended : within(timers, jobTimeoutMs, command.ended));
+      if (end !== null) return end;
+      command.signal("SIGTERM");
+      await within(timers, KILL_AFTER_MS, command.ended);
+      command.signal("SIGKILL");
+      await command.ended;
+      return null;
+    } finally {
+      running.delete(command);
+    }
+  }
+
+  async function run(delivery: Delivery): Promise<Outcome> {
+    const variables = [...fieldsOf(delivery)].map(([name, value]) => [PREFIX + name, value] as const);
+    const bytes = sum(variables.map((pair) => encodeUtf8(pair.join("=")).length));
+    if (bytes > MAX_VARIABLE_BYTES) {
+      const reason =
+        `the key and headers have ${bytes} bytes as variables; expected at most ${MAX_VARIABLE_BYTES}`;
+      return { type: "reject", reason };
+    }
+    const decoder = new TextDecoder();
+    let detail = "";
+    let end;
+    try {
+      end = await endOf(startCommand(words, {
+        input: delivery.value ?? new Uint8Array(0),
+        environment: Object.fromEntries([...inherited, ...variables]),
+        onStderr(part) {
+          detail = (detail + decoder.decode(part, { stream: true })).slice(-DETAIL_LENGTH);
+          process.stderr.write(part).catch(() => {});
+        },
+      }));
+    } catch (error) {
+      throw new CommandError(`cannot run "${words[0]}": ${messageOf(error)}`);
+    }
+    if (end === 0) return ACCEPTED;
+    const summary = end === null
+      ? `timeout after ${jobTimeoutMs} ms`
+      : `${typeof end === "number" ? "exit code" : "ended by"} ${end}`;
+    return failure(summary, { isRejected: end === rejectCode, detail });
+  }
+
+  return { run, stop() {}, kill: () => running.forEach((command) => command.signal("SIGKILL")) };
+}

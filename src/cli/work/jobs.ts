@@ -1,0 +1,56 @@
+/** The common parts of jobs that a command runs and jobs that a service runs. */
+
+import type { Delivery, Outcome } from "../../client/share/locks.ts";
+import { toBase64 } from "../../core/base64.ts";
+import { textOf } from "../../core/utf8.ts";
+
+export interface Jobs {
+  /** Rejects when no job can run, which stops the worker. */
+  run(delivery: Delivery): Promise<Outcome>;
+  /** The worker is stopping: jobs that have not begun give up. */
+  stop(): void;
+  /** Ends the running jobs at once. */
+  kill(): void;
+}
+
+export const ACCEPTED: Outcome = { type: "accept" };
+
+/** The outcome of a job that has failed with an exit code or status, and has said `detail`. */
+export function failure(
+  summary: string,
+  { isRejected, detail }: { isRejected: boolean; detail: string },
+): Outcome {
+  const line = detail.trimEnd().split("\n").at(-1)!.trim();
+  return { type: isRejected ? "reject" : "release", reason: line === "" ? summary : `${summary}: ${line}` };
+}
+
+/**
+ * Everything about a record but its value, by names such as `KEY` and `HEADER_TRACE_ID`. Bytes that are not UTF-8, or
+ * contain NUL, are in base64 under the name with `_BASE64`. The last of several headers with one name counts.
+ */
+export function fieldsOf(delivery: Delivery): Map<string, string> {
+  const { topic, partition, offset, timestamp, deliveryCount, key, value, headers } = delivery;
+  const fields = new Map([
+    ["TOPIC", topic],
+    ["PARTITION", String(partition)],
+    ["OFFSET", String(offset)],
+    ["TIMESTAMP", String(timestamp)],
+    ["DELIVERY_COUNT", String(deliveryCount)],
+  ]);
+  const set = (name: string, bytes: Uint8Array | null) => {
+    fields.delete(name);
+    fields.delete(`${name}_BASE64`);
+    if (bytes === null) return;
+    const text = bytes.includes(0) ? null : textOf(bytes);
+    fields.set(text === null ? `${name}_BASE64` : name, text ?? toBase64(bytes));
+  };
+  if (value === null) fields.set("TOMBSTONE", "1");
+  set("KEY", key);
+  for (const header of headers) {
+    set(`HEADER_${header.key.replaceAll(/\W/g, "_").toUpperCase()}`, header.value);
+  }
+  return fields;
+}
+
+/** The names that {@link fieldsOf} sets only for some records. */
+export const OPTIONAL_FIELD = /^(KEY|KEY_BASE64|TOMBSTONE|HEADER_.*)$/;

@@ -1,0 +1,63 @@
+/** Runs a worker until it is stopped, and reports the jobs that fail. */
+
+import { keyOf } from "../../client/group/topic_partitions.ts";
+import { ShareWorker } from "../../client/share/worker.ts";
+import { withCommas } from "../../core/amounts.ts";
+import { UsageError } from "../../core/errors.ts";
+import { withCluster } from "../connect.ts";
+import { type CliContext, sayLine, tell } from "../context.ts";
+import { listenForInterrupts } from "../interrupt.ts";
+import type { WorkOptions } from "./command.ts";
+import { commandJobs } from "./command_jobs.ts";
+import type { Jobs } from "./jobs.ts";
+import { serviceJobs } from "./service_jobs.ts";
+
+export async function runWork(options: WorkOptions, context: CliContext): Promise<void> {
+  const jobs = jobsOf(options, context);
+  const counts = { accept: 0, release: 0, reject: 0 };
+  await withCluster(options, context, async (cluster) => {
+    const worker = new ShareWorker(cluster, {
+      topic: options.topic,
+      groupId: options.group,
+      parallel: options.parallel,
+      stopsWhenEmpty: options.exit,
+      async handle(delivery) {
+        const outcome = await jobs.run(delivery);
+        counts[outcome.type]++;
+        if (outcome.type === "accept") return outcome;
+        const job = `${keyOf(delivery)} at offset ${delivery.offset}, delivery ${delivery.deliveryCount}`;
+        const result = outcome.type === "reject" ? "rejected" : "released";
+        // A closed standard error must not change the outcome.
+        await sayLine(context, `${context.command}: ${job}: ${result}: ${outcome.reason}`).catch(() => {});
+        return outcome;
+      },
+    });
+    // These handlers come first, because the second signal ends the process.
+    const releases = (["SIGINT", "SIGTERM"] as const)
+      .map((signal) => context.process.onSignal(signal, () => interrupts.asked && jobs.kill()));
+    const interrupts = listenForInterrupts(context, () => {
+      worker.stop();
+      jobs.stop();
+      tell(context, "Finishing the running jobs. Press Ctrl-C again to kill them.").catch(() => {});
+    });
+    try {
+      await worker.run();
+    } finally {
+      for (const release of [...releases, interrupts.release]) release();
+    }
+  });
+  const [accepted, released, rejected] = Object.values(counts).map((count) => withCommas(count));
+  await tell(context, `${accepted} accepted, ${released} released, ${rejected} rejected`);
+}
+
+function jobsOf(options: WorkOptions, context: CliContext): Jobs {
+  const { post, words, jobTimeoutMs, group } = options;
+  if (jobTimeoutMs === 0) throw new UsageError("--timeout is 0; expected a duration such as 30s");
+  if (group === "") throw new UsageError("--group is empty; expected the id of a share group");
+  if (post !== undefined && words.length > 0) {
+    throw new UsageError("--post and a command cannot be used together");
+  }
+  if (post !== undefined) return serviceJobs(post, options, context);
+  if (words.length === 0) throw new UsageError('missing command; expected "-- COMMAND" or --post URL');
+  return commandJobs(words, options, context);
+}

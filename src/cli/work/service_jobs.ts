@@ -1,0 +1,107 @@
+/** Sends each record to an HTTP service: the value is the body of a POST request, and the rest is in its headers. */
+
+import type { Delivery, Outcome } from "../../client/share/locks.ts";
+import { toBase64 } from "../../core/base64.ts";
+import { messageOf, UsageError } from "../../core/errors.ts";
+import { encodeUtf8, textOf } from "../../core/utf8.ts";
+import { isLoopback } from "../../platform/address.ts";
+import { bodyOf } from "../../platform/http_body.ts";
+import { Retries } from "../../platform/retries.ts";
+import { type CliContext, sayLine } from "../context.ts";
+import { CommandError } from "../exit.ts";
+import type { WorkOptions } from "./command.ts";
+import { ACCEPTED, failure, fieldsOf, type Jobs } from "./jobs.ts";
+
+/** Unprocessable Content (RFC 9110). Other statuses of 4xx also follow from a wrong URL or login. */
+const REJECT_STATUS = 422;
+/** A longer response is not read. */
+const MAX_RESPONSE_BYTES = 65_536;
+const DETAIL_LENGTH = 500;
+/** The errors of the runtimes for a request that has not reached the service. */
+const NOT_SENT = /connection refused|cannot be resolved|failed to lookup|no route to host|certificate/i;
+
+export function serviceJobs(given: URL, options: WorkOptions, context: CliContext): Jobs {
+  const { jobTimeoutMs, rejectCode = REJECT_STATUS } = options;
+  const { platform } = context;
+  const { http, timers } = platform;
+  if (http === undefined) throw new CommandError("HTTP is not supported on this platform");
+  if (rejectCode < 300) {
+    throw new UsageError(`--reject-code is ${rejectCode}; expected an HTTP status from 300 on`);
+  }
+  const { url, login } = withoutLogin(given);
+  const isLocal = url.protocol === "http:" && isLoopback(url.hostname.replaceAll(/[[\]]/g, ""));
+  let isStopping = false;
+  let isDown = false;
+
+  /** An error when there is no response. */
+  async function post(delivery: Delivery): Promise<Outcome | Error> {
+    const abort = new AbortController();
+    const timer = jobTimeoutMs === undefined ? null : timers.after(jobTimeoutMs, () => abort.abort());
+    try {
+      const request = new Request(url, {
+        method: "POST",
+        headers: [...login, ...headersOf(delivery)],
+        body: delivery.value?.slice() ?? null,
+        signal: abort.signal,
+      });
+      const response = await (isLocal ? http!.fetchDirect(request) : http!.fetch(request));
+      // The status decides, also when the body is cut or too long.
+      const body = await bodyOf(response, MAX_RESPONSE_BYTES).catch(() => new Uint8Array(0));
+      if (response.ok) return ACCEPTED;
+      const detail = (textOf(body) ?? "").replaceAll(/\s+/g, " ").slice(0, DETAIL_LENGTH);
+      return failure(`status ${response.status}`, { isRejected: response.status === rejectCode, detail });
+    } catch (error) {
+      return new Error(abort.signal.aborted ? `timeout after ${jobTimeoutMs} ms` : messageOf(error));
+    } finally {
+      timer?.cancel();
+    }
+  }
+
+  /** Keeps the record while the service is down: releases would use up the deliveries of the whole queue. */
+  async function run(delivery: Delivery): Promise<Outcome> {
+    const retries = new Retries(platform);
+    while (true) {
+      const result = await post(delivery);
+      const wasDown = isDown;
+      isDown = result instanceof Error && NOT_SENT.test(result.message);
+      if (!(result instanceof Error)) return result;
+      if (!isDown || isStopping) return { type: "release", reason: result.message };
+      if (!wasDown) await sayLine(context, `cannot reach ${url.origin}, retrying: ${result.message}`);
+      await retries.next();
+    }
+  }
+
+  return { run, stop: () => void (isStopping = true), kill() {} };
+}
+
+/** Runtimes refuse a URL with a user, so the login becomes a header. */
+function withoutLogin(given: URL): { readonly url: URL; readonly login: [string, string][] } {
+  const url = Object.assign(new URL(given), { username: "", password: "" });
+  if (url.href === given.href) return { url, login: [] };
+  try {
+    const login = encodeUtf8(decodeURIComponent(`${given.username}:${given.password}`));
+    return { url, login: [["authorization", `Basic ${toBase64(login)}`]] };
+  } catch {
+    throw new UsageError("--post: invalid percent-encoding in the login; expected %25 for a percent sign");
+  }
+}
+
+/** Values are percent-encoded where they have other characters than visible ASCII. */
+function headersOf(delivery: Delivery): [string, string][] {
+  const fields = [...fieldsOf(delivery)].map(([name, value]): [string, string] => [
+    `sluice-${name.replaceAll("_", "-").toLowerCase()}`,
+    value.replaceAll(/[^!-$&-~]+/g, encodeURIComponent),
+  ]);
+  return [
+    ["content-type", isJson(delivery.value) ? "application/json" : "application/octet-stream"],
+    ...fields,
+  ];
+}
+
+function isJson(value: Uint8Array | null): boolean {
+  try {
+    return typeof JSON.parse((value && textOf(value)) ?? "") === "object";
+  } catch {
+    return false;
+  }
+}

@@ -1,0 +1,51 @@
+/**
+ * Divides the free slots of a worker among its brokers. A fetch reserves its slots until the response, and delays the
+ * acknowledgements behind it, so only a worker that has nothing else to do lets a broker wait long.
+ */
+
+import type { FetchLimits, ShareSession } from "./session.ts";
+
+type Planned = Pick<
+  ShareSession,
+  "isDry" | "hasLocks" | "fetchedMs" | "acquiredMs" | "renewalMs" | "retries"
+>;
+
+const LONG_WAIT_MS = 500;
+/** The wait at each broker when there are fewer slots than brokers. */
+const TURN_WAIT_MS = 50;
+/** How often a broker without records is asked while another one has some. */
+const PROBE_INTERVAL_MS = 100;
+/** The part of a job's running time by which its acknowledgement may be delayed. */
+const ACKNOWLEDGEMENT_DELAY = 0.25;
+
+/** When a session may fetch again, on the monotonic clock. `all` are the sessions that have partitions. */
+export function fetchDueMs(session: Planned, all: readonly Planned[]): number {
+  const isProbe = session.isDry && all.some(({ isDry }) => !isDry);
+  return Math.max(session.retries.notBeforeMs, isProbe ? session.fetchedMs + PROBE_INTERVAL_MS : 0);
+}
+
+/** The fetches that begin now, for some of the `idle` sessions. Together they ask for at most `freeSlots` records. */
+export function planFetches<S extends Planned>(
+  idle: readonly S[],
+  { all, freeSlots, nowMs }: {
+    readonly all: readonly S[];
+    readonly freeSlots: number;
+    readonly nowMs: number;
+  },
+): Map<S, FetchLimits> {
+  const due = idle.filter((one) => fetchDueMs(one, all) <= nowMs).sort((a, b) => a.fetchedMs - b.fetchedMs);
+  const hasBacklog = all.length > 1 && all.some(({ isDry }) => !isDry);
+  const waitMs = hasBacklog ? 0 : freeSlots < due.length ? TURN_WAIT_MS : LONG_WAIT_MS;
+  const plan = new Map<S, FetchLimits>();
+  let left = freeSlots;
+  for (const [index, session] of due.entries()) {
+    if (left <= 0) break;
+    const maxRecords = Math.ceil(left / (due.length - index));
+    const untilOutcomeMs = session.hasLocks
+      ? Math.min((nowMs - session.acquiredMs) * ACKNOWLEDGEMENT_DELAY + 1, session.renewalMs - nowMs)
+      : Infinity;
+    plan.set(session, { maxRecords, maxWaitMs: Math.max(0, Math.ceil(Math.min(waitMs, untilOutcomeMs))) });
+    left -= maxRecords;
+  }
+  return plan;
+}

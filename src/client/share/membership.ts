@@ -1,0 +1,100 @@
+/** One member of a share group (KIP-932): sends heartbeats, receives its partitions, and leaves. */
+
+import { messageOf } from "../../core/errors.ts";
+import { uuidFromRandom } from "../../core/uuid.ts";
+import { ErrorCode } from "../../protocol/error_codes.ts";
+import { shareGroupHeartbeat } from "../../protocol/messages/76_share_group_heartbeat.ts";
+import type { Cluster } from "../cluster.ts";
+import { BrokerError, isRetriable } from "../errors.ts";
+import { CoordinatorClient } from "../group/coordinator_client.ts";
+import { type AssignedTopic, HeartbeatPauses, JOIN_EPOCH, LEAVE_EPOCH } from "../group/heartbeats.ts";
+import { Repeater } from "../repeater.ts";
+
+interface ShareMembershipOptions {
+  readonly groupId: string;
+  readonly topic: string;
+  /** Called for every assignment, also for one that has not changed. */
+  onAssignment(assigned: readonly AssignedTopic[]): void;
+  /** The group refuses this member for good. */
+  onFailure(error: unknown): void;
+}
+
+const LEAVE_TIMEOUT_MS = 2_000;
+
+export class ShareMembership {
+  readonly memberId: string;
+  readonly #cluster: Cluster;
+  readonly #options: ShareMembershipOptions;
+  readonly #coordinator: CoordinatorClient;
+  readonly #heartbeats: Repeater;
+  readonly #pauses = new HeartbeatPauses();
+  #epoch = JOIN_EPOCH;
+  #hasPartitions = false;
+  #hasLeft = false;
+
+  constructor(cluster: Cluster, options: ShareMembershipOptions) {
+    const { random, timers } = cluster.options;
+    this.memberId = uuidFromRandom((length) => random.bytes(length));
+    this.#cluster = cluster;
+    this.#options = options;
+    this.#coordinator = new CoordinatorClient(cluster, options.groupId);
+    this.#heartbeats = new Repeater(timers, () => this.#beat());
+  }
+
+  join(): void {
+    void this.#heartbeats.run();
+  }
+
+  /** Leaves the group, so that other members get its partitions at once. Never rejects. */
+  async leave(): Promise<void> {
+    const { groupId } = this.#options;
+    this.#hasLeft = true;
+    this.#heartbeats.stop();
+    try {
+      if (this.#epoch === JOIN_EPOCH) return;
+      await this.#coordinator.ask(shareGroupHeartbeat, {
+        groupId,
+        memberId: this.memberId,
+        memberEpoch: LEAVE_EPOCH,
+      }, { timeoutMs: LEAVE_TIMEOUT_MS, requestTimeoutMs: LEAVE_TIMEOUT_MS });
+    } catch (error) {
+      this.#cluster.options.logger.debug("could not leave the group", { groupId, reason: messageOf(error) });
+    } finally {
+      this.#coordinator.close();
+    }
+  }
+
+  /** Every heartbeat names the topic, so that a lost response loses no assignment. */
+  async #beat(): Promise<number | null> {
+    const { groupId, topic, onAssignment, onFailure } = this.#options;
+    try {
+      const { errorCode, errorMessage, ...response } = await this.#coordinator.ask(shareGroupHeartbeat, {
+        groupId,
+        memberId: this.memberId,
+        memberEpoch: this.#epoch,
+        subscribedTopicNames: [topic],
+      }, { timeoutMs: 0 });
+      if (errorCode === ErrorCode.FENCED_MEMBER_EPOCH || errorCode === ErrorCode.UNKNOWN_MEMBER_ID) {
+        this.#epoch = JOIN_EPOCH;
+        return this.#pauses.short();
+      }
+      if (errorCode !== ErrorCode.NONE) {
+        const isOff = errorCode === ErrorCode.UNSUPPORTED_VERSION;
+        const reason = isOff ? "the cluster needs the feature share.version 1 or higher" : errorMessage;
+        throw new BrokerError(`join share group "${groupId}"`, errorCode, reason);
+      }
+      this.#epoch = response.memberEpoch;
+      if (response.assignment !== null) {
+        const assigned = response.assignment.topicPartitions;
+        this.#hasPartitions = assigned.some(({ partitions }) => partitions.length > 0);
+        onAssignment(assigned);
+      }
+      return this.#pauses.after(response.heartbeatIntervalMs, { isWaiting: !this.#hasPartitions });
+    } catch (error) {
+      if (this.#hasLeft) return null;
+      if (isRetriable(error)) return this.#pauses.afterFailure(this.#cluster.options.logger, error);
+      onFailure(error);
+      return null;
+    }
+  }
+}

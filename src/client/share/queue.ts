@@ -1,0 +1,118 @@
+/** A topic with a share group as a job queue: prepares the group for its workers, and tells whether work is left. */
+
+import { Retries } from "../../platform/retries.ts";
+import { ErrorCode } from "../../protocol/error_codes.ts";
+import { describeConfigs as describeConfigsApi } from "../../protocol/messages/32_describe_configs.ts";
+import { alterConfigs, type ConfigChange, describeConfigs, ResourceType } from "../admin/configs.ts";
+import type { Cluster } from "../cluster.ts";
+import { startingPoints } from "../consumer/positions.ts";
+import { BrokerError, isConnectionError, mustSucceed } from "../errors.ts";
+import { CoordinatorClient } from "../group/coordinator_client.ts";
+import { alterStartOffsets, fetchStartOffsets } from "../group/start_offsets.ts";
+
+const OFFSET_RESET = "share.auto.offset.reset";
+export const DELAYED_DELIVERY = "share.delayed.delivery.enable";
+/** Set on a group that has no value of its own, if the brokers know them. */
+const QUEUE_CONFIGS: ReadonlyMap<string, string> = new Map([
+  [OFFSET_RESET, "earliest"],
+  [DELAYED_DELIVERY, "true"],
+]);
+/** How long to wait until every broker has the new configs. */
+const CONFIG_WAIT_MS = 10_000;
+
+export class Queue {
+  readonly #cluster: Cluster;
+  readonly #topic: string;
+  readonly #groupId: string;
+  readonly #coordinator: CoordinatorClient;
+  /** Whether a partition without a stored start offset is read from its start. */
+  #readsBacklog = false;
+
+  constructor(cluster: Cluster, { topic, groupId }: { readonly topic: string; readonly groupId: string }) {
+    this.#cluster = cluster;
+    this.#topic = topic;
+    this.#groupId = groupId;
+    this.#coordinator = new CoordinatorClient(cluster, groupId, { shared: true });
+  }
+
+  /** Makes a new group begin with the backlog and wait for due times, unless its configs say otherwise. */
+  async prepare(): Promise<void> {
+    const resource = { type: ResourceType.GROUP, name: this.#groupId };
+    let isChosen = false;
+    try {
+      const configs = await describeConfigs(this.#cluster, resource);
+      const chosen = configs.find(({ name, source }) => name === OFFSET_RESET && source === "group");
+      isChosen = chosen !== undefined;
+      this.#readsBacklog = chosen?.value === "earliest";
+      const changes = configs.filter(({ name, source }) => QUEUE_CONFIGS.has(name) && source !== "group")
+        .map(({ name }) => ({ name, value: QUEUE_CONFIGS.get(name)! }));
+      if (changes.length === 0) return;
+      mustSucceed(`configure group "${this.#groupId}"`, await alterConfigs(this.#cluster, resource, changes));
+      this.#readsBacklog ||= !isChosen;
+      await Promise.all([...this.#cluster.brokers.keys()].map((id) => this.#awaitConfigs(id, changes)));
+    } catch (error) {
+      if (!(error instanceof BrokerError) || error.code !== ErrorCode.GROUP_AUTHORIZATION_FAILED) throw error;
+      if (!isChosen) await this.#storeStartOffsets();
+    }
+  }
+
+  /** Whether every record is finished. Records that wait, and those of other workers, are not. */
+  async isEmpty(): Promise<boolean> {
+    return (await this.#partitions()).every(({ logStartOffset, endOffset, startOffset, lag }) => {
+      if (logStartOffset === endOffset) return true;
+      return startOffset < 0 ? !this.#readsBacklog : startOffset >= endOffset || lag === 0;
+    });
+  }
+
+  /** A leader that fetched with the old configs would skip the backlog for good. */
+  async #awaitConfigs(brokerId: number, changes: readonly ConfigChange[]): Promise<void> {
+    const retries = new Retries(this.#cluster.options, { timeoutMs: CONFIG_WAIT_MS });
+    const configurationKeys = changes.map(({ name }) => name);
+    const resources = [{ resourceType: ResourceType.GROUP, resourceName: this.#groupId, configurationKeys }];
+    try {
+      do {
+        const { results } = await this.#cluster.send(brokerId, describeConfigsApi, { resources });
+        const isSet = ({ name, value }: ConfigChange) =>
+          results[0]?.configs.some((one) => one.name === name && one.value === value);
+        if (changes.every(isSet)) return;
+      } while (await retries.next());
+      const reason = `broker ${brokerId} did not get the configs within ${CONFIG_WAIT_MS} ms`;
+      throw new BrokerError(`configure group "${this.#groupId}"`, ErrorCode.REQUEST_TIMED_OUT, reason);
+    } catch (error) {
+      // A broker that is down reads the configs before it serves again.
+      if (!isConnectionError(error)) throw error;
+    }
+  }
+
+  /** For a user who may not change configs. It needs only the rights of a worker, but a group without members. */
+  async #storeStartOffsets(): Promise<void> {
+    const unstarted = async () => (await this.#partitions()).filter(({ startOffset }) => startOffset < 0);
+    const offsets = (await unstarted())
+      .map(({ partition, logStartOffset }) => ({ topic: this.#topic, partition, offset: logStartOffset }));
+    if (offsets.length === 0) return;
+    const results = await alterStartOffsets(this.#coordinator, this.#groupId, offsets);
+    if (results[0]?.errorCode !== ErrorCode.NON_EMPTY_GROUP) {
+      for (const one of results) mustSucceed(`set the start offsets of share group "${this.#groupId}"`, one);
+    } else if ((await unstarted()).some(({ logStartOffset, endOffset }) => logStartOffset < endOffset)) {
+      this.#cluster.options.logger.warn("the group may skip the records that the topic has now", {
+        reason: `it has other members, and this user is not authorized to set its ${OFFSET_RESET}`,
+      });
+    }
+  }
+
+  /** The bounds of each partition, and the group's start offset and lag, which are -1 while unknown. */
+  async #partitions() {
+    const topic = this.#topic;
+    const places = (await this.#cluster.topic(topic)).partitions.map(({ index }) => ({
+      topic,
+      partition: index,
+    }));
+    const points = await startingPoints(this.#cluster, places, { at: "start" });
+    const stored = await fetchStartOffsets(this.#coordinator, this.#groupId, places);
+    const byIndex = new Map(stored.map((one) => [one.partition, one]));
+    return points.map(({ partition, startOffset: logStartOffset, endOffset }) => {
+      const { offset: startOffset = -1, lag = -1 } = byIndex.get(partition) ?? {};
+      return { partition, logStartOffset, endOffset, startOffset, lag };
+    });
+  }
+}

@@ -1,0 +1,306 @@
+/**
+ * The share session of one member at one broker (KIP-932): acquires records, renews their locks and acknowledges them.
+ * It sends one request at a time, on a connection of its own, because the broker releases the records when that closes.
+ */
+
+import { messageOf } from "../../core/errors.ts";
+import { NetworkError } from "../../platform/network.ts";
+import { Retries } from "../../platform/retries.ts";
+import { ErrorCode } from "../../protocol/error_codes.ts";
+import { shareFetch } from "../../protocol/messages/78_share_fetch.ts";
+import { shareAcknowledge } from "../../protocol/messages/79_share_acknowledge.ts";
+import type { Cluster } from "../cluster.ts";
+import { ClientConnection } from "../connection.ts";
+import { BrokerError, isConnectionError, isRetriable, mustSucceed } from "../errors.ts";
+import { keyOf } from "../group/topic_partitions.ts";
+import {
+  type Acknowledgement,
+  acquiredIn,
+  type Delivery,
+  keyOfPlace,
+  type Outcome,
+  type SharePlace,
+  shareTopics,
+} from "./locks.ts";
+
+/** The lock on a record. Times are on the monotonic clock. */
+interface Lock {
+  readonly place: SharePlace;
+  expiresMs: number;
+  /** Infinity after the broker has refused a renewal. */
+  renewalMs: number;
+}
+
+interface SessionOptions {
+  readonly brokerId: number;
+  readonly groupId: string;
+  readonly memberId: string;
+  /** The broker or the leader of a partition may have changed. */
+  onStale(): void;
+}
+
+export interface FetchLimits {
+  readonly maxRecords: number;
+  readonly maxWaitMs: number;
+}
+
+const OPEN_EPOCH = 0;
+const CLOSE_EPOCH = -1;
+/** The first version with a strict limit of records (KIP-1206) and with renewal (KIP-1222). */
+const LEAST_VERSION = 2;
+const RECORD_LIMIT_MODE = 1;
+const MAX_BYTES = 16_777_216;
+/** The part of a lock's duration after which it is renewed. */
+const RENEWED_AFTER = 1 / 3;
+const CLOSE_TIMEOUT_MS = 2_000;
+
+export class ShareSession {
+  /** The partitions to fetch from, by {@link keyOfPlace}. */
+  wanted: ReadonlyMap<string, SharePlace> = new Map();
+  /** Whether the last fetch brought nothing. */
+  isDry = false;
+  /** When the last fetch ended, and when one last brought records, on the monotonic clock. */
+  fetchedMs = -Infinity;
+  acquiredMs = -Infinity;
+  /** The back-off of fetches after an error. */
+  readonly retries: Retries;
+  readonly #cluster: Cluster;
+  readonly #options: SessionOptions;
+  readonly #locks = new Map<Delivery, Lock>();
+  #acknowledgements: Acknowledgement[] = [];
+  /** The partitions that the broker has in the session. */
+  #named: ReadonlyMap<string, SharePlace> = new Map();
+  #connection: ClientConnection | null = null;
+  #epoch = OPEN_EPOCH;
+
+  constructor(cluster: Cluster, options: SessionOptions) {
+    this.#cluster = cluster;
+    this.#options = options;
+    this.retries = new Retries(cluster.options);
+  }
+
+  get hasLocks(): boolean {
+    return this.#locks.size > 0;
+  }
+
+  get hasAcknowledgements(): boolean {
+    return this.#acknowledgements.length > 0;
+  }
+
+  /** When the next lock must be renewed, on the monotonic clock. */
+  get renewalMs(): number {
+    let firstMs = Infinity;
+    for (const { renewalMs } of this.#locks.values()) firstMs = Math.min(firstMs, renewalMs);
+    return firstMs;
+  }
+
+  /** Queues the outcome of a record for the next request. */
+  settle(delivery: Delivery, outcome: Outcome): void {
+    const lock = this.#locks.get(delivery);
+    const { offset } = delivery;
+    this.#locks.delete(delivery);
+    // The broker would refuse it, and the other acknowledgements of the partition with it.
+    if (lock === undefined || lock.expiresMs < this.#nowMs()) {
+      return this.#cluster.options.logger.warn("lost the lock on a record, which may be delivered again", {
+        reason: `${keyOf(delivery)} at offset ${offset}`,
+      });
+    }
+    this.#acknowledgements.push({ place: lock.place, firstOffset: offset, lastOffset: offset, ...outcome });
+  }
+
+  /**
+   * Renews and acknowledges what is due, then acquires records if there are `limits`. Temporary errors are logged.
+   * Throws `BrokerError` for a final refusal.
+   */
+  async exchange(limits: FetchLimits | null): Promise<Delivery[]> {
+    try {
+      if (this.renewalMs <= this.#nowMs()) await this.#renew();
+      // A partition that a fetch names for an acknowledgement would join the session.
+      const fitsFetch = limits !== null &&
+        this.#acknowledgements.every(({ place }) => this.wanted.has(keyOfPlace(place)));
+      if (this.hasAcknowledgements && !fitsFetch) await this.#acknowledge();
+      return limits === null ? [] : await this.#fetch(limits, fitsFetch ? this.#takeAcknowledgements() : []);
+    } catch (error) {
+      this.#reset();
+      if (!isConnectionError(error) && !isRetriable(error)) throw error;
+      const { brokerId: broker, onStale } = this.#options;
+      this.#cluster.options.logger.warn("lost the share session; its records may be delivered again", {
+        broker,
+        reason: messageOf(error),
+      });
+      onStale();
+      return [];
+    }
+  }
+
+  /** Ends the session; the broker releases the records that are still locked. Never rejects. */
+  async close(): Promise<void> {
+    if (this.#epoch !== OPEN_EPOCH) {
+      const request = { ...this.#header(), shareSessionEpoch: CLOSE_EPOCH, topics: [] };
+      // Closing the connection has the same effect, only later.
+      await this.#connection?.send(shareAcknowledge, request, { timeoutMs: CLOSE_TIMEOUT_MS }).catch(
+        () => {},
+      );
+    }
+    this.#reset();
+  }
+
+  async #fetch(
+    { maxRecords, maxWaitMs }: FetchLimits,
+    sent: readonly Acknowledgement[],
+  ): Promise<Delivery[]> {
+    const [before, wanted] = [this.#named, this.wanted];
+    const onlyIn = (one: typeof wanted, other: typeof wanted) =>
+      [...one].filter(([key]) => !other.has(key)).map(([, place]) => place);
+    const connection = this.#connection ??= await this.#connect();
+    const response = await connection.send(shareFetch, {
+      ...this.#header(),
+      maxWaitMs,
+      minBytes: 1,
+      maxBytes: MAX_BYTES,
+      maxRecords,
+      batchSize: maxRecords,
+      shareAcquireMode: RECORD_LIMIT_MODE,
+      topics: shareTopics(onlyIn(wanted, before), sent),
+      forgottenTopicsData: shareTopics(onlyIn(before, wanted)).map(({ topicId, partitions }) => ({
+        topicId,
+        partitions: partitions.map(({ partitionIndex }) => partitionIndex),
+      })),
+    }, { timeoutMs: maxWaitMs + this.#cluster.options.requestTimeoutMs });
+    mustSucceed(`fetch for share group "${this.#options.groupId}"`, response);
+    this.#named = wanted;
+    this.fetchedMs = this.#nowMs();
+    const acquired: Delivery[] = [];
+    let isRefused = false;
+    for (const { topicId, partitions } of response.responses) {
+      for (const answer of partitions) {
+        const place = wanted.get(keyOfPlace({ topicId, partition: answer.partitionIndex }));
+        if (place === undefined) continue;
+        this.#checkAcknowledged(place, answer.acknowledgeErrorCode, answer.acknowledgeErrorMessage);
+        if (answer.errorCode !== ErrorCode.NONE) {
+          const refusal = new BrokerError(`fetch ${keyOf(place)}`, answer.errorCode, answer.errorMessage);
+          if (!refusal.retriable) throw refusal;
+          isRefused = true;
+          continue;
+        }
+        const { deliveries, gaps } = acquiredIn(place, answer);
+        for (const gap of gaps) this.#acknowledgements.push(gap);
+        for (const delivery of deliveries) {
+          this.#locks.set(delivery, { place, ...this.#lockTimes(response.acquisitionLockTimeoutMs) });
+          acquired.push(delivery);
+        }
+      }
+    }
+    this.isDry = acquired.length === 0 && !this.hasAcknowledgements;
+    if (!this.isDry) this.acquiredMs = this.fetchedMs;
+    if (isRefused) this.#options.onStale();
+    if (isRefused && this.isDry) this.retries.postpone();
+    else this.retries.reset();
+    return acquired;
+  }
+
+  async #acknowledge(): Promise<void> {
+    const { results } = await this.#send(this.#takeAcknowledgements());
+    for (const { place, errorCode, errorMessage } of results) {
+      this.#checkAcknowledged(place, errorCode, errorMessage);
+    }
+  }
+
+  /** Renewals have a request of their own: the acknowledgements of a partition fail together. */
+  async #renew(): Promise<void> {
+    const held = [...this.#locks].filter(([, { renewalMs }]) => renewalMs < Infinity);
+    const { results, lockMs } = await this.#send(
+      held.map(([{ offset }, { place }]) => ({
+        place,
+        firstOffset: offset,
+        lastOffset: offset,
+        type: "renew",
+      })),
+    );
+    const renewed = new Set<string>();
+    for (const { place, errorCode, errorMessage } of results) {
+      if (errorCode === ErrorCode.NONE) renewed.add(keyOfPlace(place));
+      else {
+        const { message: reason } = new BrokerError(keyOf(place), errorCode, errorMessage);
+        this.#cluster.options.logger.warn("failed to renew the locks on records", { reason });
+      }
+    }
+    for (const [, lock] of held) {
+      Object.assign(
+        lock,
+        renewed.has(keyOfPlace(lock.place)) ? this.#lockTimes(lockMs) : { renewalMs: Infinity },
+      );
+    }
+  }
+
+  async #send(acknowledgements: readonly Acknowledgement[]) {
+    const response = await this.#connection!.send(shareAcknowledge, {
+      ...this.#header(),
+      isRenewAck: acknowledgements[0]?.type === "renew",
+      topics: shareTopics([], acknowledgements),
+    });
+    mustSucceed(`acknowledge for share group "${this.#options.groupId}"`, response);
+    const places = new Map(acknowledgements.map(({ place }) => [keyOfPlace(place), place]));
+    const results = response.responses.flatMap(({ topicId, partitions }) =>
+      partitions.flatMap((answer) => {
+        const place = places.get(keyOfPlace({ topicId, partition: answer.partitionIndex }));
+        return place === undefined ? [] : [{ ...answer, place }];
+      })
+    );
+    return { results, lockMs: response.acquisitionLockTimeoutMs };
+  }
+
+  #checkAcknowledged(place: SharePlace, errorCode: number, errorMessage: string | null): void {
+    if (errorCode === ErrorCode.NONE) return;
+    const { message: reason } = new BrokerError(keyOf(place), errorCode, errorMessage);
+    this.#cluster.options.logger.warn("failed to acknowledge records, which may be delivered again", {
+      reason,
+    });
+  }
+
+  #takeAcknowledgements(): Acknowledgement[] {
+    return this.#acknowledgements.splice(0);
+  }
+
+  #lockTimes(lockMs: number): Pick<Lock, "expiresMs" | "renewalMs"> {
+    const nowMs = this.#nowMs();
+    return { expiresMs: nowMs + lockMs, renewalMs: nowMs + lockMs * RENEWED_AFTER };
+  }
+
+  /** The first fields of the next request. The epoch wraps to 1. */
+  #header() {
+    const { groupId, memberId } = this.#options;
+    const shareSessionEpoch = this.#epoch;
+    this.#epoch = shareSessionEpoch % 0x7fffffff + 1;
+    return { groupId, memberId, shareSessionEpoch };
+  }
+
+  async #connect(): Promise<ClientConnection> {
+    const { brokerId, groupId } = this.#options;
+    const address = this.#cluster.brokers.get(brokerId);
+    if (address === undefined) {
+      throw new NetworkError("unresolved", `broker ${brokerId} is not in the cluster's metadata`);
+    }
+    const connection = await ClientConnection.open(address, this.#cluster.options);
+    if ((connection.versionsOf(shareFetch)?.max ?? 0) >= LEAST_VERSION) return connection;
+    connection.close();
+    const reason = `broker ${brokerId} is too old; expected Sluice, or Kafka 4.2 or later`;
+    throw new BrokerError(`fetch for share group "${groupId}"`, ErrorCode.UNSUPPORTED_VERSION, reason);
+  }
+
+  /** The next fetch opens a new session. */
+  #reset(): void {
+    this.#connection?.close();
+    this.#connection = null;
+    this.#epoch = OPEN_EPOCH;
+    this.#named = new Map();
+    this.#locks.clear();
+    this.#acknowledgements = [];
+    this.isDry = true;
+    this.retries.postpone();
+  }
+
+  #nowMs(): number {
+    return this.#cluster.options.clock.monotonicMs();
+  }
+}

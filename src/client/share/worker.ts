@@ -1,0 +1,252 @@
+/**
+ * A share consumer (KIP-932) that runs a handler for each record of a topic. It acquires no more records than it has
+ * free slots, renews the locks of running jobs, and follows leaders. It waits for brokers that are down.
+ */
+
+import { Deque } from "../../core/deque.ts";
+import { asError, messageOf } from "../../core/errors.ts";
+import { sum } from "../../core/lists.ts";
+import { textOf } from "../../core/utf8.ts";
+import type { Timer } from "../../platform/platform.ts";
+import { DELIVER_AT_HEADER } from "../../protocol/records/queue_headers.ts";
+import type { Cluster } from "../cluster.ts";
+import { isRetriable, topicDeleted } from "../errors.ts";
+import type { AssignedTopic } from "../group/heartbeats.ts";
+import { MissingTopics } from "../missing_topics.ts";
+import { Repeater } from "../repeater.ts";
+import { fetchDueMs, planFetches } from "./fetch_plan.ts";
+import { type Delivery, keyOfPlace, type Outcome, type SharePlace } from "./locks.ts";
+import { ShareMembership } from "./membership.ts";
+import { DELAYED_DELIVERY, Queue } from "./queue.ts";
+import { type FetchLimits, ShareSession } from "./session.ts";
+
+export interface WorkerOptions {
+  readonly topic: string;
+  /** `TOPIC-workers` when left out. */
+  readonly groupId?: string | undefined;
+  /** How many jobs may run at once. */
+  readonly parallel: number;
+  /** Whether it stops when every record is finished. Otherwise it lets the brokers create a missing topic. */
+  readonly stopsWhenEmpty: boolean;
+  /** Runs one job. When it rejects, the record is released and the worker stops with that error. */
+  handle(delivery: Delivery): Promise<Outcome>;
+}
+
+/** The highest `parallel`: no group may lock more records of a partition. */
+export const MAX_PARALLEL = 10_000;
+const LOOKUP_PAUSE_MS = 200;
+const EMPTY_CHECK_PAUSE_MS = 200;
+/** How long a worker that stops when the queue is empty waits for brokers that are down. */
+const OUTAGE_TIMEOUT_MS = 60_000;
+/** The clocks of the leader and the worker may differ by this much. */
+const CLOCK_SKEW_MS = 1_000;
+
+export class ShareWorker {
+  readonly #cluster: Cluster;
+  readonly #options: WorkerOptions;
+  readonly #groupId: string;
+  readonly #queue: Queue;
+  readonly #membership: ShareMembership;
+  readonly #lookups: Repeater;
+  readonly #emptyChecks: Repeater;
+  readonly #missing = new MissingTopics();
+  /** By broker. */
+  readonly #sessions = new Map<number, ShareSession>();
+  /** The sessions that wait for a response, each with the slots that it has reserved. */
+  readonly #busy = new Map<ShareSession, number>();
+  /** Only a broker that exceeds the limit of a fetch makes records wait here. */
+  readonly #ready = new Deque<readonly [ShareSession, Delivery]>();
+  readonly #drained = Promise.withResolvers<void>();
+  #assigned: readonly AssignedTopic[] = [];
+  #running = 0;
+  #timer: Timer | null = null;
+  #isPumpComing = false;
+  #isStopping = false;
+  #failure: Error | null = null;
+  #outageSinceMs: number | null = null;
+  #isEarlyTold = false;
+
+  constructor(cluster: Cluster, options: WorkerOptions) {
+    const { topic, groupId = `${topic}-workers` } = options;
+    this.#cluster = cluster;
+    this.#options = options;
+    this.#groupId = groupId;
+    this.#queue = new Queue(cluster, { topic, groupId });
+    this.#lookups = new Repeater(cluster.options.timers, () => this.#lookUpLeaders());
+    this.#emptyChecks = new Repeater(cluster.options.timers, () => this.#stopIfEmpty());
+    this.#membership = new ShareMembership(cluster, {
+      groupId,
+      topic,
+      onAssignment: (assigned) => {
+        this.#assigned = assigned;
+        if (!this.#distribute()) void this.#lookups.run();
+      },
+      onFailure: (error) => this.#fail(error),
+    });
+  }
+
+  /**
+   * Works until {@link stop}, and resolves when the last job is acknowledged. Rejects with the error of the handler,
+   * with `BrokerError` for a final refusal, and with `UnreachableError` when no broker answers at the start.
+   */
+  async run(): Promise<void> {
+    const { topic, stopsWhenEmpty } = this.#options;
+    const prepared = this.#cluster.topic(topic, { allowAutoCreate: !stopsWhenEmpty })
+      .then(() => this.#isStopping ? undefined : this.#queue.prepare());
+    await Promise.race([prepared, this.#drained.promise]);
+    if (this.#isStopping) return;
+    this.#membership.join();
+    if (stopsWhenEmpty) void this.#emptyChecks.run();
+    await this.#drained.promise;
+    await Promise.all([...this.#sessions.values()].map((session) => session.close()));
+    await this.#membership.leave();
+    if (this.#failure !== null) throw this.#failure;
+  }
+
+  /** Acquires no more records. Those of a running fetch are still handled: a release would use up a delivery. */
+  stop(): void {
+    this.#isStopping = true;
+    this.#lookups.stop();
+    this.#emptyChecks.stop();
+    this.#pumpSoon();
+  }
+
+  #fail(error: unknown): void {
+    this.#failure ??= asError(error);
+    this.stop();
+  }
+
+  /** Waits for the next turn of the event loop, so that jobs that end together share a request. */
+  #pumpSoon(): void {
+    if (this.#isPumpComing) return;
+    this.#isPumpComing = true;
+    void this.#cluster.options.timers.yield(true).then(() => {
+      this.#isPumpComing = false;
+      this.#pump();
+    });
+  }
+
+  /** Begins the requests that are due, and sets the timer for the next ones. */
+  #pump(): void {
+    const { clock, timers } = this.#cluster.options;
+    const nowMs = clock.monotonicMs();
+    const sessions = [...this.#sessions.values()];
+    const all = this.#isStopping ? [] : sessions.filter(({ wanted }) => wanted.size > 0);
+    const freeSlots = this.#options.parallel - this.#running - this.#ready.size -
+      sum([...this.#busy.values()]);
+    const plan = planFetches(all.filter((one) => !this.#busy.has(one)), { all, freeSlots, nowMs });
+    let wakeMs = Infinity;
+    for (const session of sessions) {
+      if (this.#busy.has(session)) continue;
+      const { renewalMs, hasAcknowledgements } = session;
+      const limits = plan.get(session) ?? null;
+      if (limits !== null || hasAcknowledgements || renewalMs <= nowMs) void this.#exchange(session, limits);
+      else {
+        const dueMs = all.includes(session) ? fetchDueMs(session, all) : Infinity;
+        wakeMs = Math.min(wakeMs, renewalMs, dueMs > nowMs ? dueMs : Infinity);
+      }
+    }
+    this.#timer?.cancel();
+    this.#timer = wakeMs === Infinity ? null : timers.after(wakeMs - nowMs, () => this.#pump());
+    if (this.#isStopping && this.#running === 0 && this.#busy.size === 0) this.#drained.resolve();
+  }
+
+  async #exchange(session: ShareSession, limits: FetchLimits | null): Promise<void> {
+    this.#busy.set(session, limits?.maxRecords ?? 0);
+    try {
+      for (const delivery of await session.exchange(limits)) this.#ready.pushLast([session, delivery]);
+    } catch (error) {
+      this.#fail(error);
+    }
+    this.#busy.delete(session);
+    this.#startJobs();
+  }
+
+  #startJobs(): void {
+    while (this.#ready.size > 0 && this.#running < this.#options.parallel) {
+      void this.#runJob(...this.#ready.takeFirst()!);
+    }
+    this.#pumpSoon();
+  }
+
+  async #runJob(session: ShareSession, delivery: Delivery): Promise<void> {
+    this.#running++;
+    this.#warnIfEarly(delivery);
+    const outcome = await this.#options.handle(delivery).catch((error): Outcome => {
+      this.#fail(error);
+      return { type: "release", reason: messageOf(error) };
+    });
+    session.settle(delivery, outcome);
+    this.#running--;
+    this.#startJobs();
+  }
+
+  #warnIfEarly({ headers }: Delivery): void {
+    const due = this.#isEarlyTold ? null : headers.findLast(({ key }) => key === DELIVER_AT_HEADER)?.value;
+    const { clock, logger } = this.#cluster.options;
+    if (!due || !(Number(textOf(due)) > clock.wallMs() + CLOCK_SKEW_MS)) return;
+    this.#isEarlyTold = true;
+    logger.warn("records are delivered before they are due", {
+      reason: `group "${this.#groupId}" needs ${DELAYED_DELIVERY}=true, which Apache Kafka does not have`,
+    });
+  }
+
+  /** Gives each assigned partition to the session at its leader. Returns whether all leaders are known. */
+  #distribute(): boolean {
+    const { topic } = this.#options;
+    const known = this.#cluster.known(topic);
+    const wanted = new Map<number, Map<string, SharePlace>>();
+    let isComplete = true;
+    for (const { topicId, partitions } of this.#assigned) {
+      for (const partition of partitions) {
+        const leaderId = known?.topicId === topicId ? known.partitions[partition]?.leaderId ?? -1 : -1;
+        const place = { topic, topicId, partition };
+        if (leaderId < 0) isComplete = false;
+        else wanted.set(leaderId, (wanted.get(leaderId) ?? new Map()).set(keyOfPlace(place), place));
+      }
+    }
+    for (const brokerId of wanted.keys()) {
+      if (this.#sessions.has(brokerId)) continue;
+      const { memberId } = this.#membership;
+      const onStale = () => void this.#lookups.run();
+      this.#sessions.set(
+        brokerId,
+        new ShareSession(this.#cluster, { brokerId, groupId: this.#groupId, memberId, onStale }),
+      );
+    }
+    for (const [brokerId, session] of this.#sessions) session.wanted = wanted.get(brokerId) ?? new Map();
+    this.#pumpSoon();
+    return isComplete;
+  }
+
+  async #lookUpLeaders(): Promise<number | null> {
+    const { topic } = this.#options;
+    try {
+      this.#cluster.askAnother();
+      const deleted = this.#missing.update(await this.#cluster.refresh([topic]));
+      if (deleted.length > 0) this.#fail(topicDeleted(topic));
+      else if (this.#distribute() && this.#cluster.known(topic) !== undefined) return null;
+    } catch (error) {
+      if (this.#isStopping) return null;
+      if (!isRetriable(error)) this.#fail(error);
+      else this.#cluster.options.logger.warn("cannot look up the leaders", { reason: messageOf(error) });
+    }
+    return LOOKUP_PAUSE_MS;
+  }
+
+  async #stopIfEmpty(): Promise<number> {
+    const sessions = [...this.#sessions.values()].filter(({ wanted }) => wanted.size > 0);
+    // Only a member with partitions knows that the group accepts it.
+    const isIdle = this.#assigned.length > 0 && this.#running === 0 && sessions.every(({ isDry }) => isDry);
+    try {
+      if (isIdle && await this.#queue.isEmpty()) this.stop();
+      this.#outageSinceMs = null;
+    } catch (error) {
+      const nowMs = this.#cluster.options.clock.monotonicMs();
+      this.#outageSinceMs ??= nowMs;
+      const isFinal = !isRetriable(error) || nowMs - this.#outageSinceMs > OUTAGE_TIMEOUT_MS;
+      if (isFinal && !this.#isStopping) this.#fail(error);
+    }
+    return EMPTY_CHECK_PAUSE_MS;
+  }
+}

@@ -1,0 +1,134 @@
+/** `sluice work` and `sluice produce --delay`, with real commands and a real service. */
+
+import assert from "node:assert/strict";
+import { freePort } from "../../scripts/free_ports.ts";
+import { main } from "../../src/cli/main.ts";
+import { currentPlatform } from "../../src/platform/adapters/current.ts";
+import { bootstrapOf, sharedBroker, temporaryDirectory } from "../harness/broker.ts";
+import { runCommand } from "../harness/command.ts";
+import { becomes, until } from "../harness/eventually.ts";
+import { FakeProcess } from "../unit/cli/fake_process.ts";
+
+const shared = sharedBroker();
+
+async function sluice(words: readonly string[], input = ""): Promise<string> {
+  const { code, stdout, stderr } = await runCommand([...words, "-b", bootstrapOf(shared.address)], { input });
+  assert.equal(code, 0, stderr);
+  return stdout;
+}
+
+/** Starts a worker whose jobs may write to the file `$LOG`. */
+function startWork(...words: readonly string[]) {
+  const path = `${temporaryDirectory()}/log`;
+  Deno.writeTextFileSync(path, "");
+  const process = new FakeProcess({
+    args: ["work", "-b", bootstrapOf(shared.address), "--connect-timeout", "30s", ...words],
+    environment: { PATH: Deno.env.get("PATH")!, LOG: path, SLUICE_KEY: "of an outer job" },
+  });
+  const log = () => Deno.readTextFileSync(path).split("\n").slice(0, -1);
+  return { process, path, log, ended: main(process, currentPlatform) };
+}
+
+const script = (text: string) => ["--", "sh", "-c", text];
+
+Deno.test("work: a command gets the value as input, and key and headers as data", async () => {
+  const records = [
+    { key: "$(echo x); `id`", value: "one", headers: { "trace-id": "a b", PATH: "/nowhere" } },
+    { keyBase64: "/wA=", value: null },
+    { value: "three" },
+  ];
+  await sluice(
+    ["produce", "fields", "--format", "json"],
+    records.map((one) => JSON.stringify(one)).join("\n"),
+  );
+  const names = ["OFFSET", "KEY", "KEY_BASE64", "HEADER_TRACE_ID", "HEADER_PATH", "TOMBSTONE"];
+  const variables = names.map((name) => `$SLUICE_${name}`).join("|");
+  const work = startWork("fields", "--exit", ...script(`echo "$(cat)|${variables}" >>"$LOG"`));
+  assert.equal(await work.ended, 0, work.process.stderr.text);
+  assert.deepEqual(work.log(), ["one|0|$(echo x); `id`||a b|/nowhere|", "|1||/wA=|||1", "three|2|||||"]);
+  const again = startWork("fields", "--exit", ...script('echo again >>"$LOG"'));
+  assert.deepEqual([await again.ended, again.log()], [0, []]);
+});
+
+Deno.test("work: the exit code accepts, retries or rejects, and a timeout ends the job's processes", async () => {
+  await sluice(["topic", "create", "dlq.codes", "-c", "errors.deadletterqueue.group.enable=true"]);
+  const configs = ["topic.name=dlq.codes", "whole.record.enable=true"].map((one) =>
+    `errors.deadletterqueue.${one}`
+  );
+  await sluice(["config", "set", "--group", "codes-workers", ...configs]);
+  await sluice(["produce", "codes"], "good\nflaky\nbad\nstuck\n");
+  const job = `job="$(cat) $SLUICE_DELIVERY_COUNT"; echo "$job" >>"$LOG"
+    case "$job" in
+      "flaky 1") exit 1;;
+      "bad 1") echo "not an image" >&2; exit 65;;
+      "stuck 1") sleep 600 & echo $! >"$LOG.pid"; wait;;
+    esac`;
+  const work = startWork("codes", "--exit", "--parallel", "2", "--timeout", "4s", ...script(job));
+  assert.equal(await work.ended, 0);
+  assert.deepEqual(work.log().sort(), ["bad 1", "flaky 1", "flaky 2", "good 1", "stuck 1", "stuck 2"]);
+  assert.match(work.process.stderr.text, /codes-0 at offset 1, delivery 1: released: exit code 1\n/);
+  assert.match(work.process.stderr.text, /offset 3, delivery 1: released: timeout after 4000 ms\n/);
+  const pid = Deno.readTextFileSync(`${work.path}.pid`).trim();
+  const isRunning = () =>
+    Deno.readTextFile(`/proc/${pid}/stat`).then((stat) => !/\) Z/.test(stat), () => false);
+  await becomes(isRunning, false);
+  const letter = await sluice([
+    "consume",
+    "dlq.codes",
+    "--from",
+    "start",
+    "--count",
+    "1",
+    "--format",
+    "json",
+  ]);
+  assert.match(letter, /exit code 65: not an image/);
+});
+
+Deno.test("work: SIGTERM finishes the running job, and the others keep their deliveries", async () => {
+  await sluice(["produce", "stopping"], "a\nb\n");
+  const note = 'echo "$(cat) $SLUICE_DELIVERY_COUNT" >>"$LOG"';
+  const work = startWork("stopping", ...script(`${note}; until [ -e "$LOG.go" ]; do sleep 0.05; done`));
+  await until(() => work.log().length === 1, "the first job");
+  work.process.signal("SIGTERM");
+  Deno.writeTextFileSync(`${work.path}.go`, "");
+  assert.deepEqual([await work.ended, work.log()], [0, ["a 1"]]);
+  const next = startWork("stopping", "--exit", ...script(note));
+  assert.deepEqual([await next.ended, next.log()], [0, ["b 1"]]);
+});
+
+Deno.test("work: --post keeps a record until the service is up, and waits for produce --delay", async () => {
+  const dueMs = Date.now() + 2_000;
+  await sluice(["produce", "posts", "-k", ":", "-H", "trace=t1"], 'é 1:{"id":1}\nk:busy\nk:bad\n');
+  await sluice(["produce", "posts", "--delay", "2s"], "late\n");
+  const port = freePort();
+  const work = startWork("posts", "--exit", "--post", `http://ann:a%40b@127.0.0.1:${port}/jobs`);
+  await until(() => work.process.stderr.text.includes("cannot reach"), "the warning");
+  const seen: string[] = [];
+  await using _ = Deno.serve({ hostname: "127.0.0.1", port, onListen() {} }, async (request) => {
+    const job = `${await request.text()} ${request.headers.get("sluice-delivery-count")}`;
+    const names = ["content-type", "sluice-key", "sluice-header-trace", "authorization"];
+    if (job.startsWith("{")) seen.push(names.map((name) => request.headers.get(name)).join(" "));
+    seen.push(job.startsWith("late") && Date.now() < dueMs ? "early" : job);
+    return new Response("why", { status: { "busy 1": 503, "bad 1": 422 }[job] ?? 200 });
+  });
+  assert.equal(await work.ended, 0);
+  const fields = `application/json %C3%A9%201 t1 Basic ${btoa("ann:a@b")}`;
+  assert.deepEqual(seen.sort(), [fields, "bad 1", "busy 1", "busy 2", "late 1", '{"id":1} 1']);
+  assert.match(work.process.stderr.text, /rejected: status 422: why\n/);
+});
+
+Deno.test("work: a command line that cannot work is refused before a record is taken", async () => {
+  const cases = [
+    [["jobs"], 2, /missing command/],
+    [["jobs", "--post", "http://127.0.0.1:1", "--", "true"], 2, /cannot be used together/],
+    [["jobs", "--post", "ftp://127.0.0.1"], 2, /invalid URL/],
+    [["jobs", "--", "./no-such-program"], 1, /no such executable file/],
+    [["no-such-topic", "--exit", "--", "true"], 1, /no such topic/],
+  ] as const;
+  for (const [words, code, message] of cases) {
+    const work = startWork(...words);
+    assert.equal(await work.ended, code);
+    assert.match(work.process.stderr.text, message);
+  }
+});
