@@ -77,7 +77,7 @@ _sluice() {
     option=$prev=
   fi
   case $last:${typed[1]} in
-    1:*) words="broker controller topic produce consume group schema config apply export user transaction acl quota cluster certificate log stream dashboard bench doctor context demo help completions --help --version" ;;
+    1:*) words="broker controller topic produce consume work group schema config apply export user transaction acl quota cluster certificate log stream dashboard bench doctor context demo help completions --help --version" ;;
     2:topic) words="create list describe producers clone analyze alter delete trim accept-loss --help" ;;
     2:group) words="list describe reset delete redrive clone export import --help" ;;
     2:schema) words="list show register check compatibility mode delete export import --help" ;;
@@ -339,6 +339,7 @@ __sluice_words() {
         --key-message) : ;;
         --registry) : ;;
         -p | --partition) : ;;
+        --delay) : ;;
         --acks) words="all -1 1 0" ;;
         -z | --compression) words="none gzip snappy lz4 zstd" ;;
         --rate) : ;;
@@ -359,7 +360,7 @@ __sluice_words() {
         --password-file) : ;;
         --cert) : ;;
         *) case $cur in
-          -*) words="-f --file -o --format -k --key-separator --null --tombstone -H --header --schema --key-schema --no-register --message --key-message --registry -p --partition --acks -z --compression --transaction --rate --value --key --whole --template -n --count --key-column --json-column --delimiter --context -b --bootstrap --timeout --config --command-config --set --ca --user --password-file --cert -h --help" ;;
+          -*) words="-f --file -o --format -k --key-separator --null --tombstone -H --header --schema --key-schema --no-register --message --key-message --registry -p --partition --delay --acks -z --compression --transaction --rate --value --key --whole --template -n --count --key-column --json-column --delimiter --context -b --bootstrap --timeout --config --command-config --set --ca --user --password-file --cert -h --help" ;;
           *) names=$(__sluice_names topic) ;;
         esac ;;
       esac ;;
@@ -391,6 +392,27 @@ __sluice_words() {
         *) case $cur in
           -*) words="--from --until -p --partition --filter -n --count -e --exit --committed --format -o --json-values --null --no-decode --key-as --value-as --registry -g --group --assignor --session-timeout --context -b --bootstrap --timeout --config --command-config --set --ca --user --password-file --cert -h --help" ;;
           *) names=$(__sluice_names topic) ;;
+        esac ;;
+      esac ;;
+    "work "*)
+      case $prev in
+        --post) : ;;
+        -g | --group) names=$(__sluice_names group) ;;
+        -P | --parallel) : ;;
+        --timeout) : ;;
+        --reject-code) : ;;
+        --context) names=$(__sluice_names context) ;;
+        -b | --bootstrap) : ;;
+        --connect-timeout) : ;;
+        --config | --command-config) : ;;
+        --set) : ;;
+        --ca) : ;;
+        --user) : ;;
+        --password-file) : ;;
+        --cert) : ;;
+        *) case $cur in
+          -*) words="--post -g --group -P --parallel --timeout --reject-code -e --exit --context -b --bootstrap --connect-timeout --config --command-config --set --ca --user --password-file --cert -h --help" ;;
+          *) : ;;
         esac ;;
       esac ;;
     "group list")
@@ -1584,7 +1606,7 @@ __sluice_words() {
       case $prev in
         *) case $cur in
           -*) words="-h --help" ;;
-          *) words="broker controller topic produce consume group schema config apply export user transaction acl quota cluster certificate log stream dashboard bench doctor context demo help completions clients scripting dashboard searching consumer-groups queues retention cluster-file testing running clustering sizing remote-storage buckets security monitoring damage backup upgrading troubleshooting migrating exactly-once streams stream-reference rest schema-registry limits configs metrics" ;;
+          *) words="broker controller topic produce consume work group schema config apply export user transaction acl quota cluster certificate log stream dashboard bench doctor context demo help completions clients typescript scripting dashboard searching consumer-groups queues workers retention cluster-file testing running clustering sizing remote-storage buckets security monitoring damage backup upgrading troubleshooting migrating exactly-once streams stream-reference rest schema-registry limits configs metrics" ;;
         esac ;;
       esac ;;
     "completions "*)

@@ -1,11 +1,13 @@
 /**
  * Writes what is generated in the documentation: the references of configs and metrics, what Grafana and Prometheus
- * load, and the table of layers in CONTRIBUTING.md. `--check` only says what is stale.
+ * load, the table of layers in CONTRIBUTING.md, and the declarations of the client's operations. `--check` only says
+ * what is stale.
  */
 
 import { configReference } from "../src/config/document.ts";
 import { metricsReference } from "../src/metrics/document.ts";
 import { metricAreas } from "../src/node/http/metric_areas.ts";
+import { ADMIN_TYPES, adminTypes } from "./admin_types.ts";
 import { root } from "./checks/check.ts";
 import { layers } from "./checks/layer_table.ts";
 import { formatted, writeOrCheck } from "./generated_files.ts";
@@ -34,7 +36,10 @@ async function generate(): Promise<Map<string, string>> {
     ["src/manual/metrics.md", metricsReference(metricAreas)],
     ...monitoringFiles(),
   ]);
-  return new Map([...files, ...await formatted(new Map([[GUIDE, filledGuide()]]))]);
+  return new Map([
+    ...files,
+    ...await formatted(new Map([[GUIDE, filledGuide()], [ADMIN_TYPES, adminTypes()]])),
+  ]);
 }
 
 if (import.meta.main) writeOrCheck(await generate());

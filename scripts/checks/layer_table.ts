@@ -76,7 +76,17 @@ export const layers: Readonly<Record<string, readonly string[]>> = {
     "stream/runtime",
     "stream/deploy",
   ],
-  package: [...foundation, "platform/adapters", "node"],
+  package: [
+    ...foundation,
+    "platform/adapters",
+    "records",
+    "client",
+    "schemas",
+    "admin",
+    "node",
+    "stream",
+    "cli",
+  ],
   simulation: [
     ...foundation,
     ...storage,

@@ -18,6 +18,11 @@ export const manualPages: readonly ManualPage[] = [
     load: () => import("./clients.md", { with: { type: "text" } }),
   },
   {
+    name: "typescript",
+    brief: "Sending, consuming and working with sluice/client",
+    load: () => import("./typescript.md", { with: { type: "text" } }),
+  },
+  {
     name: "scripting",
     brief: "Producing and consuming in scripts",
     load: () => import("./scripting.md", { with: { type: "text" } }),
@@ -41,6 +46,11 @@ export const manualPages: readonly ManualPage[] = [
     name: "queues",
     brief: "Share groups: workers, retries, due times and dead letters",
     load: () => import("./queues.md", { with: { type: "text" } }),
+  },
+  {
+    name: "workers",
+    brief: "Run a command or a service for each record of a queue",
+    load: () => import("./workers.md", { with: { type: "text" } }),
   },
   {
     name: "retention",

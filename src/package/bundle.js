@@ -12,7 +12,7 @@ import { fileURLToPath } from "node:url";
 const root = fileURLToPath(new URL("../../", import.meta.url));
 
 /** How many bundles stay in a cache: three of each entry. A broker that still runs may load more of an older one. */
-const KEPT_BUNDLES = 9;
+const KEPT_BUNDLES = 12;
 
 function caches() {
   const { XDG_CACHE_HOME, LOCALAPPDATA } = process.env;

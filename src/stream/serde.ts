@@ -98,7 +98,7 @@ function wanted<T>(value: T, type: string, fits: boolean): T {
 }
 
 /** Also those of another realm, as in Jest. */
-const isBytes = (value: unknown): value is Uint8Array =>
+export const isBytes = (value: unknown): value is Uint8Array =>
   ArrayBuffer.isView(value) && typeOf(value) === "Uint8Array";
 
 /** Most keys are text with nothing to escape, which needs no parser. */
@@ -132,7 +132,7 @@ export const textSerde: Serde<string> = {
  * For values that a program derives from text: text as it is, and all other types as JSON. Bytes do not tell the two
  * apart, so stores and internal topics use JSON for both.
  */
-const plainSerde: Serde<unknown> = {
+export const plainSerde: Serde<unknown> = {
   serialize(value, topic) {
     if (typeof value === "string") return bytesOfText(value);
     return isBytes(value) ? value : jsonSerde.serialize(value, topic);

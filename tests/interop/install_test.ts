@@ -94,7 +94,7 @@ const PROGRAM = `const broker = await startBroker({ log: (line) => lines.push(li
   await broker.stop();
   console.log(/^127\\.0\\.0\\.1:\\d+$/.test(broker.bootstrap), lines.some((line) => line.includes("registered")));`;
 
-Deno.test("install: programs get startBroker in modules, CommonJS, Jest, Deno and TypeScript", async () => {
+Deno.test("install: programs get the libraries in modules, CommonJS, Jest, Deno and TypeScript", async () => {
   const place = emptyPlace();
   const write = (name: string, text: string) => Deno.writeTextFileSync(`${place.cwd}/${name}`, text);
   write("package.json", '{ "private": true, "jest": { "testMatch": ["**/jest.js"] } }');
@@ -111,6 +111,11 @@ Deno.test("install: programs get startBroker in modules, CommonJS, Jest, Deno an
     "jest.js",
     `${required}test("serves", async () => {
       const broker = await startBroker();
+      const { connect, isKafkaError } = require("sluice/client");
+      const kafka = await connect(broker.bootstrap);
+      await kafka.send("jest", { value: new Uint8Array(1), headers: { raw: new Uint8Array(1) } });
+      expect(await kafka.admin.createTopic({ topic: "jest", configs: {} }).catch(isKafkaError)).toBe(true);
+      await kafka.close();
       await broker.stop();
       expect(broker.port).toBeGreaterThan(0);
     }, 60_000);
@@ -125,13 +130,18 @@ Deno.test("install: programs get startBroker in modules, CommonJS, Jest, Deno an
 
   write(
     "service.mjs",
-    `import { execFile } from "node:child_process";
-    import { promisify } from "node:util";
-    import { startBroker } from "sluice";
+    `import { startBroker } from "sluice";
+    import { connect } from "sluice/client";
     import { start, stream } from "sluice/stream";
     const broker = await startBroker();
-    const words = ["topic", "create", "in", "--timeout", "30s", "-b", broker.bootstrap];
-    await promisify(execFile)("node", ["node_modules/sluice/src/package/sluice.js", ...words]);
+    const kafka = await connect(broker.bootstrap, { compression: "zstd" });
+    await kafka.admin.createTopic({ topic: "in" });
+    await kafka.transaction("id", ({ send }) => send("jobs", { value: { id: 1 } }));
+    for await (const { value } of kafka.consume("jobs", { group: "readers" })) {
+      console.log(value.id, await new Promise((resolve) => kafka.work("jobs", {}, (job) => resolve(job.value.id))));
+      break;
+    }
+    await kafka.close();
     const declare = () => stream("in").groupByKey().count({ store: "counts" });
     const app = await start(declare, { bootstrap: broker.bootstrap, applicationId: "app", stateDir: "state" });
     console.log(await app.store("counts").get("a"));
@@ -141,7 +151,7 @@ Deno.test("install: programs get startBroker in modules, CommonJS, Jest, Deno an
   for (
     const runtime of [[await oldestNode(place)], bunCommand(), [denoPath(), "run", "--quiet", "-A"]] as const
   ) {
-    assert.equal(await run([...runtime, "service.mjs"], place), "null\n");
+    assert.equal(await run([...runtime, "service.mjs"], place), "1 1\nnull\n");
   }
 
   // Without the types of Node.
@@ -149,6 +159,15 @@ Deno.test("install: programs get startBroker in modules, CommonJS, Jest, Deno an
     export const port: Promise<number> = startBroker({ log: "debug" }).then((broker) => broker.port);
     // @ts-expect-error: a port is a number.
     void startBroker({ port: "9092" });
+    import { connect } from "sluice/client";
+    export const total = connect("host").then(async (kafka): Promise<number> => {
+      const { partitions } = await kafka.admin.createTopic({ topic: "orders" });
+      const [sent] = await kafka.send("orders", [{ value: { total: partitions } }], { value: "schema" });
+      // @ts-expect-error: the option is called group.
+      kafka.consume("orders", { groupId: "billing" });
+      for await (const { value } of kafka.consume<{ total: number }>("orders")) return value.total;
+      return sent.offset;
+    });
     import { stream } from "sluice/stream";
     // @ts-expect-error: a removed row has no value.
     stream<string>("in").groupByKey().count().toStream().mapValues((count) => count + 1);`;

@@ -47,6 +47,8 @@ const SCENES: Readonly<Record<string, Scene | (() => Promise<Scene>)>> = {
     replace: [[/FILE/g, SEGMENT], [/--cores all/g, "--cores 2 --data-dir two"]],
   },
   clients: clientsScene,
+  typescript: { setup: `${BROKER}; mkdir node_modules; ln -s ${root} node_modules/sluice` },
+  workers: { setup: BROKER },
   scripting: { setup: BROKER },
   dashboard: { setup: BROKER },
   searching: { setup: BROKER },

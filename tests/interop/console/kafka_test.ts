@@ -1,4 +1,4 @@
-/** All operations and the pages of `sluice dashboard` against a real Apache Kafka with SASL_SSL. */
+/** All operations and the pages of `sluice dashboard`, and `sluice/client`, against one Apache Kafka with SASL_SSL. */
 
 import assert from "node:assert/strict";
 import { freePort } from "../../../scripts/free_ports.ts";
@@ -10,6 +10,8 @@ import { runCommand } from "../../harness/command.ts";
 import { startDashboard } from "../../harness/dashboard_process.ts";
 import { eventually } from "../../harness/eventually.ts";
 import { kafkaTools } from "../../harness/kafka_tools.ts";
+import { checkClient } from "../../harness/library/cases.ts";
+import { QUICK_GROUPS } from "../../harness/library/target.ts";
 import { checkOperations } from "../../harness/operations.ts";
 import { Rest } from "../../harness/rest.ts";
 import { checkClusterFile } from "./cluster_file.ts";
@@ -18,7 +20,7 @@ import { checkPages } from "./pages.ts";
 const tools = await kafkaTools();
 const browserPath = findBrowser();
 
-Deno.test("sluice dashboard works with Apache Kafka", { ignore: tools === null }, async (t) => {
+Deno.test("the dashboard and the client work with Apache Kafka", { ignore: tools === null }, async (t) => {
   const directory = temporaryDirectory();
   const authority = await TestAuthority.make();
   const { key, certificate } = await authority.issue("kafka", { hosts: ["127.0.0.1"] });
@@ -30,6 +32,7 @@ Deno.test("sluice dashboard works with Apache Kafka", { ignore: tools === null }
     listener: `SASL_SSL://${secure}`,
     properties: {
       ...smallBroker,
+      ...QUICK_GROUPS,
       "super.users": "User:ANONYMOUS;User:admin",
       "listener.security.protocol.map": "PLAINTEXT:PLAINTEXT,CONTROLLER:PLAINTEXT,SASL_SSL:SASL_SSL",
       "ssl.keystore.type": "PEM",
@@ -57,4 +60,11 @@ Deno.test("sluice dashboard works with Apache Kafka", { ignore: tools === null }
     "a cluster file is applied and exported",
     () => checkClusterFile(login, { SLUICE_PASSWORD: "a" }),
   );
+  const options = { tls: { ca: authority.identity.certificate }, sasl: { username: "admin", password: "a" } };
+  await checkClient(t, { bootstrap: secure, options });
+  // Kafka reports the lag of a share group in its own way.
+  const work =
+    `work lib-jobs -b 127.0.0.1:${kafka.port} --connect-timeout 30s --timeout 1m --group all --exit`;
+  const worked = await runCommand([...work.split(" "), "--parallel", "4", "--", "/bin/true"]);
+  assert.deepEqual([worked.code, worked.stderr], [0, ""]);
 });

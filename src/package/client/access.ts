@@ -1,0 +1,158 @@
+/** Turns the options of `connect` into Kafka's client configs, and connects with them as the commands do. */
+
+import type { ConnectOptions } from "./index.d.cts";
+import type { ConnectionOptions } from "../../cli/connect.ts";
+import type { CliContext } from "../../cli/context.ts";
+import type { ClusterOptions } from "../../client/cluster.ts";
+import { messageOf, UsageError } from "../../core/errors.ts";
+import type { Logger } from "../../core/logger.ts";
+import { encodeUtf8 } from "../../core/utf8.ts";
+import { VERSION } from "../../core/version.ts";
+import { visible } from "../../core/visible.ts";
+import { currentPlatform, currentProcess } from "../../platform/adapters/current.ts";
+import { parseAddresses } from "../../platform/address.ts";
+import { msOf } from "../../stream/dsl/windows.ts";
+import { ANY, checkOptions, checkValue, FUNCTION, oneOf, type Rule, SIGNAL, TEXT } from "./calls.ts";
+
+const CONNECT_TIMEOUT_MS = 10_000;
+const REQUEST_TIMEOUT_MS = 30_000;
+
+const OPTIONS: Readonly<Record<keyof ConnectOptions, Rule>> = {
+  clientId: TEXT,
+  tls: ANY,
+  sasl: ANY,
+  configs: ["an object", (value) => typeof value === "object" && value !== null && !Array.isArray(value)],
+  registry: TEXT,
+  compression: oneOf("none", "gzip", "snappy", "lz4", "zstd"),
+  timeout: ANY,
+  transactionTimeout: ANY,
+  onWarning: FUNCTION,
+  signal: SIGNAL,
+};
+
+const TLS_CONFIGS = {
+  ca: "ssl.truststore.certificates",
+  cert: "ssl.keystore.certificate.chain",
+  key: "ssl.keystore.key",
+  passphrase: "ssl.key.password",
+} as const;
+
+export interface ClientAccess {
+  readonly cluster: ClusterOptions;
+  /** The same as the flags of a command, for the code that finds schemas. */
+  readonly flags: ConnectionOptions & { readonly registry: string | undefined };
+}
+
+/** Throws {@link UsageError}, which contains no secret. */
+export async function clientAccess(
+  brokers: string | readonly string[],
+  options: ConnectOptions,
+): Promise<ClientAccess> {
+  checkOptions("connect", options, OPTIONS);
+  for (const one of [brokers].flat()) checkValue("connect: the address of a broker", one, TEXT);
+  const { clientId = "sluice-client", timeout = CONNECT_TIMEOUT_MS, registry } = options;
+  const flags = {
+    bootstrap: parseAddresses(String(brokers)),
+    timeout: msOf(timeout, "connect: timeout", 1),
+    set: await configsOf(options),
+    registry: registry && (await import("../../cli/shared/schemas/registry_url.ts")).parseUrl(registry),
+    context: undefined,
+    ...{ clientConfig: undefined, ca: undefined, cert: undefined, user: undefined, passwordFile: undefined },
+  };
+  const platform = await currentPlatform();
+  const { network, login } = flags.set.length === 0
+    ? { network: platform.network, login: null }
+    : await (await import("../../cli/access.ts")).accessOf(flags, await commandContext());
+  const cluster = {
+    ...platform,
+    network,
+    login,
+    logger: warningLogger(options.onWarning),
+    bootstrap: flags.bootstrap,
+    clientId,
+    softwareVersion: VERSION,
+    requestTimeoutMs: REQUEST_TIMEOUT_MS,
+    connectTimeoutMs: flags.timeout,
+  };
+  // An empty name keeps the file of SLUICE_CLIENT_CONFIG out.
+  return { cluster, flags: { ...flags, clientConfig: "" } };
+}
+
+export async function commandContext(): Promise<CliContext> {
+  return { platform: await currentPlatform(), process: await currentProcess(), command: "connect" };
+}
+
+async function configsOf({ tls = false, sasl, configs = {} }: ConnectOptions): Promise<[string, string][]> {
+  const own = new Map<string, string>();
+  if (typeof tls !== "boolean") {
+    checkOptions("connect: tls", tls, { ca: TEXT, cert: TEXT, key: TEXT, passphrase: TEXT });
+    for (const [name, value] of Object.entries(tls)) {
+      if (value !== undefined) own.set(TLS_CONFIGS[name as keyof typeof tls], value);
+    }
+  }
+  if (sasl !== undefined) {
+    const mechanism = oneOf("PLAIN", "SCRAM-SHA-256", "SCRAM-SHA-512");
+    checkOptions("connect: sasl", sasl, { username: ANY, password: ANY, mechanism });
+    for (const name of ["username", "password"] as const) {
+      checkValue(`connect: sasl: ${name}`, sasl[name], TEXT);
+    }
+    const { jaasOfUser } = await import("../../cli/login.ts");
+    own.set("sasl.jaas.config", jaasOfUser(sasl.username, sasl.password));
+    if (sasl.mechanism !== undefined) own.set("sasl.mechanism", sasl.mechanism);
+  }
+  const all = [...Object.entries(configs), ...own];
+  const has = (prefix: string) => all.some(([name]) => name.startsWith(prefix));
+  if (tls !== false || (!has("security.protocol") && (has("ssl.") || has("sasl.")))) {
+    const isEncrypted = tls !== false || has("ssl.");
+    own.set("security.protocol", `${has("sasl.") ? "SASL_" : ""}${isEncrypted ? "SSL" : "PLAINTEXT"}`);
+  }
+  for (const [name, value] of Object.entries(configs)) {
+    checkValue(`connect: configs: ${name}`, value, ["a text", (one) => typeof one === "string"]);
+    if (own.has(name)) {
+      throw new UsageError(`connect: configs: ${name} is also set by the option tls or sasl`);
+    }
+  }
+  if (all.length > 0) await checkUsed(new Map([...all, ...own]));
+  return [...Object.entries(configs), ...own];
+}
+
+/** Refuses configs that would do nothing, above all those that ask for protection. */
+async function checkUsed(configs: ReadonlyMap<string, string>): Promise<void> {
+  const { ClientConfig } = await import("../../config/client_config.ts");
+  const config = new ClientConfig(configs);
+  const [unknown] = [...config.unused, ...config.has("bootstrap.servers") ? ["bootstrap.servers"] : []];
+  if (unknown !== undefined) {
+    throw new UsageError(
+      `connect: configs: ${unknown} is not supported; expected security.protocol, ssl.* or sasl.*`,
+    );
+  }
+  const protocol = config.get("security.protocol").toUpperCase();
+  const unused = [...configs.keys()].find((name) =>
+    (name.startsWith("ssl.") && !protocol.endsWith("SSL")) ||
+    (name.startsWith("sasl.") && !protocol.startsWith("SASL_"))
+  );
+  if (unused !== undefined) {
+    throw new UsageError(`connect: ${unused} has no effect with security.protocol=${protocol}`);
+  }
+}
+
+/** Reports warnings without repeating the last one. An error of the listener must not stop the client. */
+function warningLogger(onWarning: ConnectOptions["onWarning"]): Logger {
+  const print = (text: string) =>
+    void currentProcess().then(({ stderr }) =>
+      stderr.writeNow(encodeUtf8(`sluice/client: ${visible(text)}\n`))
+    );
+  let last = "";
+  const warn: Logger["warn"] = (message, fields = {}) => {
+    const text = [message, fields["reason"]].filter((part) => part !== undefined).join(": ");
+    if (text === last) return;
+    last = text;
+    try {
+      (onWarning ?? print)(text);
+    } catch (error) {
+      print(`onWarning has failed for "${text}": ${messageOf(error)}`);
+    }
+  };
+  const logger: Logger = { debug() {}, info() {}, warn, error: warn, with: () => logger };
+  return logger;
+}

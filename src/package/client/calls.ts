@@ -1,0 +1,92 @@
+/** The common parts of public calls: checks of arguments, `AbortSignal`, and the errors that programs see. */
+
+import type { Signal } from "./index.d.cts";
+import { BrokerError, NotServedError, UnreachableError } from "../../client/errors.ts";
+import { DecodeError, messageOf, UsageError } from "../../core/errors.ts";
+import { NetworkError } from "../../platform/network.ts";
+import { ErrorCode, errorInfo } from "../../protocol/error_codes.ts";
+import { checked } from "../../stream/dsl/options.ts";
+
+/** The allowed values of an option: a description for errors, and the test. */
+export type Rule = readonly [expected: string, accepts: (value: unknown) => boolean];
+
+export const TEXT: Rule = ["a text that is not empty", (value) => typeof value === "string" && value !== ""];
+export const BOOLEAN: Rule = ["true or false", (value) => typeof value === "boolean"];
+export const FUNCTION: Rule = ["a function", (value) => typeof value === "function"];
+export const SIGNAL: Rule = ["an AbortSignal", (value) => typeof Object(value).aborted === "boolean"];
+/** For options that their reader checks. */
+export const ANY: Rule = ["anything", () => true];
+
+export function oneOf(...values: readonly string[]): Rule {
+  return [values.join(" or "), (value) => values.includes(value as string)];
+}
+
+export function integer(least: number, most: number): Rule {
+  const accepts = (value: number) => Number.isInteger(value) && value >= least && value <= most;
+  return [`an integer from ${least} to ${most}`, accepts as Rule[1]];
+}
+
+/** Throws {@link UsageError}. It shows no part of an object, and no value of a secret. */
+export function checkValue(name: string, value: unknown, [expected, accepts]: Rule): void {
+  if (accepts(value)) return;
+  const isShown = (Object(value) !== value && !/pass(word|phrase)|key$|configs/.test(name)) || value === "";
+  const found = isShown
+    ? typeof value === "string" ? `"${value}"` : String(value)
+    : `of type ${typeof value}`;
+  throw new UsageError(`${name} is ${found}; expected ${expected}`);
+}
+
+/** Throws {@link UsageError} for an unknown option or an invalid value. Undefined counts as left out. */
+export function checkOptions(call: string, options: object, rules: Readonly<Record<string, Rule>>): void {
+  if (typeof options === "string") {
+    throw new UsageError(`${call}: its options are a text; expected an object`);
+  }
+  for (const [name, value] of Object.entries(checked(call, options, Object.keys(rules)))) {
+    if (value !== undefined) checkValue(`${call}: ${name}`, value, rules[name]!);
+  }
+}
+
+/** Calls `listener` when the signal is aborted, at once if it already is. Returns a function that stops listening. */
+export function onAbort(signal: Signal | undefined, listener: () => void): () => void {
+  if (signal?.aborted) listener();
+  else signal?.addEventListener("abort", listener);
+  return () => signal?.removeEventListener("abort", listener);
+}
+
+/** The result of `run`, or the signal's reason as soon as it is aborted. */
+export function orAborted<T>(signal: Signal | undefined, run: () => Promise<T>): Promise<T> {
+  if (signal === undefined) return run();
+  return new Promise((resolve, reject) => {
+    const stop = onAbort(signal, () => reject(signal.reason));
+    if (!signal.aborted) run().finally(stop).then(resolve, reject);
+  });
+}
+
+class KafkaError extends Error {
+  override readonly name = "KafkaError";
+  readonly code: string;
+  readonly errorCode: number;
+  readonly retriable: boolean;
+
+  constructor(errorCode: number, cause: unknown) {
+    super(messageOf(cause), { cause });
+    const { name, retriable } = errorInfo(errorCode);
+    this.code = name;
+    this.errorCode = errorCode;
+    this.retriable = retriable;
+  }
+}
+
+/** Throws an error of the client as programs see it. Other errors, such as their own, stay as they are. */
+export function throwPublic(error: unknown): never {
+  if (error instanceof UsageError) throw new TypeError(error.message);
+  const code = codeOf(error);
+  throw code === null ? error : new KafkaError(code, error);
+}
+
+function codeOf(error: unknown): number | null {
+  if (error instanceof BrokerError) return error.code;
+  if (error instanceof NotServedError) return ErrorCode.UNSUPPORTED_VERSION;
+  if (error instanceof UnreachableError || error instanceof NetworkError) return ErrorCode.NETWORK_EXCEPTION;
+  return error instanceof DecodeError ? ErrorCode.CORRUPT_MESSAGE : null;
+}

@@ -1,0 +1,172 @@
+/** The client of `sluice/client`. index.d.cts declares and documents everything that programs see of it. */
+
+import type { Client, ConnectOptions, Job, Worker, WorkOptions } from "./index.d.cts";
+import { Cluster, type ClusterOptions } from "../../client/cluster.ts";
+import { BrokerError } from "../../client/errors.ts";
+import { keyOf } from "../../client/group/topic_partitions.ts";
+import { Producer } from "../../client/producer/producer.ts";
+import type { Delivery, Outcome } from "../../client/share/locks.ts";
+import { MAX_PARALLEL, ShareWorker } from "../../client/share/worker.ts";
+import { messageOf, UsageError } from "../../core/errors.ts";
+import { msOf } from "../../stream/dsl/windows.ts";
+import type { Serdes } from "../../stream/serde.ts";
+import { type ClientAccess, clientAccess } from "./access.ts";
+import { adminOf } from "./admin.ts";
+import {
+  ANY,
+  checkOptions,
+  checkValue,
+  FUNCTION,
+  integer,
+  onAbort,
+  orAborted,
+  type Rule,
+  SIGNAL,
+  TEXT,
+  throwPublic,
+} from "./calls.ts";
+import { RecordConsumer } from "./consumer.ts";
+import { ClientFormats, decodeRecord, schemasFor } from "./formats.ts";
+import { PRODUCER_OPTIONS, RecordSender } from "./sender.ts";
+import { Transactions } from "./transactions.ts";
+
+const TRANSACTION_TIMEOUT_MS = 60_000;
+
+const WORK_OPTIONS: Readonly<Record<keyof WorkOptions, Rule>> = {
+  group: TEXT,
+  parallel: integer(1, MAX_PARALLEL),
+  key: ANY,
+  value: ANY,
+  signal: SIGNAL,
+};
+
+export async function connect(
+  bootstrap: string | readonly string[],
+  options: ConnectOptions = {},
+): Promise<Client> {
+  const access = await clientAccess(bootstrap, options).catch(throwPublic);
+  const cluster = new Cluster(access.cluster);
+  try {
+    const client = clientOf(cluster, access, options);
+    await orAborted(options.signal, () => cluster.refresh([]));
+    return client;
+  } catch (error) {
+    cluster.close();
+    return throwPublic(error);
+  }
+}
+
+function clientOf(cluster: Cluster, access: ClientAccess, options: ConnectOptions): Client {
+  const { compression = "none", transactionTimeout = TRANSACTION_TIMEOUT_MS } = options;
+  const timeoutMs = msOf(transactionTimeout, "connect: transactionTimeout", 1);
+  const formats = new ClientFormats(access);
+  const producer = new Producer(cluster, { ...PRODUCER_OPTIONS, compression });
+  const sender = new RecordSender(producer, { formats, clock: cluster.options.clock });
+  const transactions = new Transactions(cluster, {
+    formats,
+    producer: { ...PRODUCER_OPTIONS, compression, timeoutMs },
+  });
+  // Operations may wait for the controller, and would delay records on the same connection.
+  const adminCluster = new Cluster(access.cluster);
+  const readers = { cluster: access.cluster, formats, open: new Set<{ close(): Promise<void> }>() };
+  let closing: Promise<void> | null = null;
+  let isClosed = false;
+
+  const now = <T>(run: () => T, isRefused = closing !== null): T => {
+    try {
+      if (isRefused) throw new UsageError("the client is closed");
+      return run();
+    } catch (error) {
+      return throwPublic(error);
+    }
+  };
+  // The last jobs of a worker may still send while the client is closing.
+  const later = async <T>(run: () => Promise<T>): Promise<T> => await now(run, isClosed).catch(throwPublic);
+
+  async function closeAll(): Promise<void> {
+    await Promise.all([...readers.open].map((reader) => reader.close()));
+    isClosed = true;
+    await Promise.all([transactions.close(), sender.settled()]);
+    await producer.close();
+    for (const part of [formats, adminCluster, cluster]) part.close();
+  }
+
+  const close = () => closing ??= closeAll();
+  return {
+    send:
+      ((...args: Parameters<RecordSender["send"]>) => later(() => sender.send(...args))) as Client["send"],
+    consume: (topics, given = {}) => now(() => new RecordConsumer(topics, given, readers)),
+    work: (topic, given, handle) => now(() => startWorker(topic, given, { ...readers, handle })),
+    transaction: (id, run, given = {}) => later(() => transactions.run(id, run, given)),
+    admin: adminOf(adminCluster, later),
+    close,
+    [Symbol.asyncDispose]: close,
+  };
+}
+
+interface WorkerParts<V, K> {
+  readonly cluster: ClusterOptions;
+  readonly formats: ClientFormats;
+  readonly open: Set<{ close(): Promise<void> }>;
+  handle(job: Job<V, K>): unknown;
+}
+
+function startWorker<V, K>(topic: string, options: WorkOptions<V, K>, parts: WorkerParts<V, K>): Worker {
+  checkValue("work: the topic", topic, TEXT);
+  checkOptions("work", options, WORK_OPTIONS);
+  checkValue("work: the handler", parts.handle, FUNCTION);
+  const serdes = parts.formats.serdes(options, "deserialize");
+  const cluster = new Cluster(parts.cluster);
+  const member = new ShareWorker(cluster, {
+    topic,
+    groupId: options.group,
+    parallel: options.parallel ?? 1,
+    stopsWhenEmpty: false,
+    async handle(delivery) {
+      const outcome = await runJob(delivery, serdes, parts.handle);
+      if (outcome.type === "accept") return outcome;
+      const job = `${keyOf(delivery)} at offset ${delivery.offset}, delivery ${delivery.deliveryCount}`;
+      const message = outcome.type === "reject" ? "a job was rejected" : "a job has failed";
+      cluster.options.logger.warn(message, { reason: `${job}: ${outcome.reason}` });
+      return outcome;
+    },
+  });
+  const stopListening = onAbort(options.signal, () => member.stop());
+  const ended = member.run().finally(() => {
+    stopListening();
+    cluster.close();
+    parts.open.delete(worker);
+  });
+  const close = () => {
+    member.stop();
+    // `done` reports the failure.
+    return ended.catch(() => {});
+  };
+  const worker: Worker = { done: ended.catch(throwPublic), close, [Symbol.asyncDispose]: close };
+  parts.open.add(worker);
+  return worker;
+}
+
+/** Rejects when the schema registry fails: that would fail every job and use up its deliveries. */
+async function runJob<V, K>(
+  delivery: Delivery,
+  serdes: Serdes,
+  handle: (job: Job<V, K>) => unknown,
+): Promise<Outcome> {
+  try {
+    await schemasFor(serdes, delivery, delivery);
+  } catch (error) {
+    if (!(error instanceof BrokerError)) throw error;
+    return { type: "release", reason: error.message };
+  }
+  let outcome: Outcome | null = null;
+  const reject = (reason = "no reason was given") =>
+    void (outcome = { type: "reject", reason: messageOf(reason) });
+  try {
+    const { deliveryCount } = delivery;
+    await handle(Object.assign(decodeRecord<V, K>(serdes, delivery, delivery), { deliveryCount, reject }));
+  } catch (error) {
+    outcome ??= { type: "release", reason: messageOf(error) };
+  }
+  return outcome ?? { type: "accept" };
+}

@@ -1,0 +1,137 @@
+/** Converts keys, values and headers between programs and Kafka, with the serdes of stream programs. */
+
+import type { Format, Formats, ReceivedRecord } from "./index.d.cts";
+import { Cluster } from "../../client/cluster.ts";
+import type { FetchedRecord } from "../../client/consumer/fetched.ts";
+import { BrokerError } from "../../client/errors.ts";
+import { keyOf } from "../../client/group/topic_partitions.ts";
+import type { TopicPartition } from "../../client/leaders.ts";
+import { messageOf, UsageError } from "../../core/errors.ts";
+import { lazily } from "../../core/lazily.ts";
+import { textOf } from "../../core/utf8.ts";
+import { ErrorCode } from "../../protocol/error_codes.ts";
+import type { RecordPart } from "../../schemas/wire_format.ts";
+import { type SchemaRegistry, serdeAt } from "../../stream/schemas.ts";
+import { type AnySerde, missingFor, plainSerde, schema, serdeOf, type Serdes } from "../../stream/serde.ts";
+import { textOfBytes } from "../../stream/small_bytes.ts";
+import { type ClientAccess, commandContext } from "./access.ts";
+
+const NO_HEADERS = Object.freeze({});
+const JSON_START = /^\s*["[{\-\dtfn]/;
+
+const defaultSerdes: Readonly<Record<RecordPart, AnySerde>> = {
+  key: { serialize: plainSerde.serialize, deserialize: (bytes) => utf8Of(bytes) ?? bytes.slice() },
+  value: { serialize: plainSerde.serialize, deserialize: guessedValue },
+};
+
+/** As `textOf`, but faster for texts that do not repeat. */
+function utf8Of(bytes: Uint8Array): string | null {
+  const text = textOfBytes(bytes);
+  return text.includes("\uFFFD") ? textOf(bytes) : text;
+}
+
+/** Digits that a number would change, such as a long id, stay text. */
+function guessedValue(bytes: Uint8Array): unknown {
+  const text = utf8Of(bytes);
+  if (text === null || !JSON_START.test(text)) return text ?? bytes.slice();
+  try {
+    const value = JSON.parse(text);
+    return typeof value === "number" && /^-?\d+$/.test(text) && !Number.isSafeInteger(value) ? text : value;
+  } catch {
+    return text;
+  }
+}
+
+/** The serdes of one client, which keep the schemas that they have read. */
+export class ClientFormats {
+  readonly #registry: SchemaRegistry;
+  readonly #withSchemas = new Map<string, AnySerde>();
+  #closeRegistry = () => {};
+
+  constructor({ cluster, flags }: ClientAccess) {
+    const open = lazily(async () => {
+      const { registryOf } = await import("../../cli/stream/schemas.ts");
+      const registry = registryOf(new Cluster(cluster), flags, await commandContext());
+      this.#closeRegistry = registry.close;
+      return registry;
+    });
+    this.#registry = {
+      find: async (name, topic) => await (await open()).find(name, topic),
+      newest: async (subject) => await (await open()).newest(subject),
+    };
+  }
+
+  /** Throws {@link UsageError} for an invalid format. */
+  serdes({ key, value }: Formats<unknown, unknown>, use: "serialize" | "deserialize"): Serdes {
+    return { keySerde: this.#serde("key", key, use), valueSerde: this.#serde("value", value, use) };
+  }
+
+  close(): void {
+    this.#closeRegistry();
+  }
+
+  #serde(part: RecordPart, format: Format<unknown> | undefined, use: "serialize" | "deserialize"): AnySerde {
+    if (format === undefined) return defaultSerdes[part];
+    const isChoice = Object(format) === format &&
+      !("serialize" in Object(format) || "deserialize" in Object(format));
+    const serde = isChoice ? schema(format as object) : serdeOf(format as AnySerde);
+    if (typeof serde[use] !== "function") {
+      throw new UsageError(`the format of the ${part} has no function ${use}`);
+    }
+    // A program's own serde may have a field with that name.
+    if (serde.schema === undefined || serde.serialize !== serdeOf("schema").serialize) return serde;
+    const name = JSON.stringify([part, serde.schema]);
+    const known = this.#withSchemas.get(name) ??
+      serdeAt({ schemas: { registry: this.#registry }, part, topic: null }, serde);
+    this.#withSchemas.set(name, known);
+    return known;
+  }
+}
+
+/** Reads the schemas that a record needs; null when they are known. Rejects when the registry fails. */
+export function schemasFor(
+  serdes: Serdes,
+  place: TopicPartition,
+  record: FetchedRecord,
+): Promise<void> | null {
+  return missingFor(serdes, place.topic, record)?.then(
+    () => schemasFor(serdes, place, record) ?? undefined,
+    (error) => {
+      throw error instanceof UsageError ? unreadable(place, record, error) : error;
+    },
+  ) ?? null;
+}
+
+/** Throws `BrokerError` with INVALID_RECORD when the key or value does not have its format. */
+export function decodeRecord<V, K>(
+  { keySerde, valueSerde }: Serdes,
+  place: TopicPartition,
+  record: FetchedRecord,
+): ReceivedRecord<V, K> {
+  const { topic, partition } = place;
+  const { offset, key, value, headers } = record;
+  try {
+    return {
+      topic,
+      partition,
+      offset,
+      timestamp: Number(record.timestamp),
+      key: key === null ? null : keySerde.deserialize(key, topic, headers),
+      value: value === null ? null : valueSerde.deserialize(value, topic, headers),
+      headers: headers.length === 0
+        ? NO_HEADERS
+        : Object.fromEntries(headers.map((one) => [one.key, one.value && textOfBytes(one.value)])),
+      rawHeaders: headers,
+    };
+  } catch (error) {
+    throw unreadable(place, record, error);
+  }
+}
+
+function unreadable(place: TopicPartition, { offset }: FetchedRecord, error: unknown): BrokerError {
+  return new BrokerError(
+    `read ${keyOf(place)} at offset ${offset}`,
+    ErrorCode.INVALID_RECORD,
+    messageOf(error),
+  );
+}

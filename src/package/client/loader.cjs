@@ -1,0 +1,8 @@
+/** Loads the client at the first connection. */
+
+let loaded;
+
+exports.connect = async function connect(bootstrap, options) {
+  loaded ??= import("../load.js").then(({ load }) => load("src/package/client/client.ts"));
+  return await (await loaded).connect(bootstrap, options);
+};

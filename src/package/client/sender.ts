@@ -1,0 +1,142 @@
+/** `send` of a client and of a transaction: checks and encodes records, and passes them to a producer in order. */
+
+import type { RecordToSend, SendOptions, Sent } from "./index.d.cts";
+import type { ProducerOptions, ProducerRecord, RecordCallback } from "../../client/producer/options.ts";
+import type { Producer } from "../../client/producer/producer.ts";
+import { dueAt } from "../../client/share/due_time.ts";
+import { UsageError } from "../../core/errors.ts";
+import type { Clock } from "../../platform/platform.ts";
+import type { RecordHeader } from "../../records/record.ts";
+import { msOf } from "../../stream/dsl/windows.ts";
+import { type AnySerde, isBytes, type Serdes } from "../../stream/serde.ts";
+import { bytesOfText } from "../../stream/small_bytes.ts";
+import { typeOf } from "../../stream/values.ts";
+import { ANY, checkOptions, checkValue, integer, orAborted, type Rule, SIGNAL, TEXT } from "./calls.ts";
+import type { ClientFormats } from "./formats.ts";
+
+/** Records of one turn of the event loop share a batch. The brokers decide how large a record may be. */
+export const PRODUCER_OPTIONS = {
+  isShared: true,
+  lingerMs: 0,
+  batchBytes: 32_768,
+  maxRequestBytes: 33_554_432,
+} as const satisfies Partial<ProducerOptions>;
+
+const OPTIONS: Readonly<Record<keyof SendOptions, Rule>> = { key: ANY, value: ANY, signal: SIGNAL };
+const FIELDS: Readonly<Record<keyof RecordToSend, Rule>> = {
+  key: ANY,
+  value: ANY,
+  headers: ["an object or an array", (value) => typeOf(value) === "Object" || Array.isArray(value)],
+  partition: integer(0, 2 ** 31 - 1),
+  timestamp: integer(0, Number.MAX_SAFE_INTEGER),
+  delay: ANY,
+};
+const HEADER_NAME: Rule = ["a text", (name) => typeof name === "string"];
+const HEADER_VALUE: Rule = ["a text, a Uint8Array or null", (value) => value === null || isBytes(value)];
+
+export class RecordSender {
+  readonly #producer: Pick<Producer, "send">;
+  readonly #formats: ClientFormats;
+  readonly #clock: Clock;
+  /** By topic, the last call whose records the producer does not have yet. */
+  readonly #waiting = new Map<string, Promise<void>>();
+
+  constructor(
+    producer: Pick<Producer, "send">,
+    parts: { readonly formats: ClientFormats; readonly clock: Clock },
+  ) {
+    this.#producer = producer;
+    this.#formats = parts.formats;
+    this.#clock = parts.clock;
+  }
+
+  async send(
+    topic: string,
+    given: RecordToSend | readonly RecordToSend[],
+    options?: SendOptions,
+  ): Promise<Sent | Sent[]> {
+    checkValue("send: the topic", topic, TEXT);
+    if (options !== undefined) checkOptions("send", options, OPTIONS);
+    const serdes = this.#formats.serdes(options ?? {}, "serialize");
+    const isList = Array.isArray(given);
+    const sent = await orAborted(options?.signal, () => this.#store(topic, isList ? given : [given], serdes));
+    return isList ? sent : sent[0]!;
+  }
+
+  /** Resolves when the producer has all records of the calls so far. */
+  async settled(): Promise<void> {
+    await Promise.all(this.#waiting.values());
+  }
+
+  #store(topic: string, records: readonly RecordToSend[], serdes: Serdes): Promise<Sent[]> {
+    return new Promise((resolve, reject) => {
+      const sent = new Array<Sent>(records.length);
+      let left = records.length;
+      if (left === 0) return resolve(sent);
+      const callbackOf = (index: number): RecordCallback => ({ partition, offset, error }) => {
+        if (error !== null) return reject(error);
+        sent[index] = { partition, offset };
+        if (--left === 0) resolve(sent);
+      };
+      const encode = () => Array.from(records, (record) => this.#encode(topic, record, serdes));
+      const { keySerde, valueSerde } = serdes;
+      // Without schemas the records are encoded now, so that the caller may change its objects.
+      const encoded = (keySerde.beforeWriting ?? valueSerde.beforeWriting) === undefined ? encode() : null;
+      const pass = (): Promise<void> | undefined =>
+        (keySerde.beforeWriting?.(topic) ?? valueSerde.beforeWriting?.(topic))?.then(pass) ??
+          this.#pass(topic, encoded ?? encode(), { callbackOf, from: 0 });
+      const waiting = (this.#waiting.get(topic)?.then(pass) ?? pass())?.catch(reject).then(() => {
+        if (this.#waiting.get(topic) === waiting) this.#waiting.delete(topic);
+      });
+      if (waiting !== undefined) this.#waiting.set(topic, waiting);
+    });
+  }
+
+  /** Returns a promise when the producer must look up the topic or has no room. */
+  #pass(
+    topic: string,
+    records: readonly ProducerRecord[],
+    { callbackOf, from }: { readonly callbackOf: (index: number) => RecordCallback; readonly from: number },
+  ): Promise<void> | undefined {
+    for (let index = from; index < records.length; index++) {
+      const taken = this.#producer.send(topic, records[index]!, callbackOf(index));
+      if (taken !== undefined) {
+        return taken.then(() => this.#pass(topic, records, { callbackOf, from: index + 1 }));
+      }
+    }
+    return undefined;
+  }
+
+  #encode(topic: string, record: RecordToSend, { keySerde, valueSerde }: Serdes): ProducerRecord {
+    checkOptions("send: a record", record, FIELDS);
+    const { key = null, value, headers, partition, timestamp, delay } = record;
+    if (value === undefined) {
+      throw new UsageError("send: a record has no value; expected one, or null for a tombstone");
+    }
+    const encoded = {
+      key: bytesOf(key, keySerde, topic),
+      value: bytesOf(value, valueSerde, topic),
+      headers: headers === undefined ? [] : headersOf(headers),
+      partition,
+      timestamp,
+    };
+    return delay === undefined ? encoded : dueAt(encoded, this.#clock.wallMs() + msOf(delay, "send: delay"));
+  }
+}
+
+function bytesOf(value: unknown, serde: AnySerde, topic: string): Uint8Array | null {
+  if (value === null) return null;
+  const bytes = serde.serialize(value, topic);
+  if (bytes instanceof Uint8Array || isBytes(bytes)) return bytes;
+  throw new UsageError(`send: serialize returned a value of type ${typeOf(bytes)}; expected a Uint8Array`);
+}
+
+function headersOf(given: NonNullable<RecordToSend["headers"]>): RecordHeader[] {
+  const pairs = Array.isArray(given) ? given.map((one) => [one?.key, one?.value]) : Object.entries(given);
+  return pairs.map(([key, one]) => {
+    const value = typeof one === "string" ? bytesOfText(one) : one;
+    checkValue("send: the name of a header", key, HEADER_NAME);
+    checkValue(`send: header "${key}"`, value, HEADER_VALUE);
+    return { key, value };
+  });
+}

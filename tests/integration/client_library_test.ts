@@ -1,0 +1,157 @@
+/** `sluice/client` against Sluice. tests/interop/console/kafka_test.ts runs the common cases against Apache Kafka. */
+
+import assert from "node:assert/strict";
+import { connect } from "../../src/package/client/client.ts";
+import type { ConnectOptions } from "../../src/package/client/index.d.cts";
+import { freePort } from "../../scripts/free_ports.ts";
+import { bootstrapOf, sharedBroker, startBroker, temporaryDirectory } from "../harness/broker.ts";
+import { startCluster } from "../harness/cluster.ts";
+import { runCommand } from "../harness/command.ts";
+import { until } from "../harness/eventually.ts";
+import { checkClient } from "../harness/library/cases.ts";
+import {
+  clientAt,
+  firstRecords,
+  numbers,
+  QUICK_GROUPS,
+  recordsOf,
+  sleep,
+} from "../harness/library/target.ts";
+import { Secured } from "../harness/secured.ts";
+
+const shared = sharedBroker({ configs: QUICK_GROUPS });
+const target = () => ({ bootstrap: bootstrapOf(shared.address) });
+
+Deno.test("client: the cases that Apache Kafka passes", (t) => checkClient(t, target()));
+
+Deno.test("client: a delayed record reaches a worker when it is due", async () => {
+  await using kafka = await clientAt(target());
+  const dueMs = Date.now() + 1_500;
+  await kafka.send("later", [{ value: "late", delay: "1500ms" }, { value: "now" }]);
+  const times = new Map<unknown, number>();
+  kafka.work("later", {}, ({ value }) => times.set(value, Date.now()));
+  await until(() => times.size === 2, "both jobs");
+  assert(times.get("late")! >= dueMs);
+  assert.deepEqual(kafka.warnings, []);
+});
+
+Deno.test("client: values are written and read with the schemas of the cluster", async () => {
+  await using kafka = await clientAt(target());
+  const file = `${temporaryDirectory()}/order.avsc`;
+  Deno.writeTextFileSync(file, '{"type":"record","name":"Order","fields":[{"name":"id","type":"int"}]}');
+  const produced = await runCommand(["produce", "avro", "--schema", file, "-b", target().bootstrap], {
+    input: '{"id":0}\n',
+  });
+  assert.equal(produced.code, 0, produced.stderr);
+  await Promise.all([1, 2].map((id) => kafka.send("avro", { value: { id } }, { value: "schema" })));
+  await assert.rejects(kafka.send("avro", { value: { id: "x" } }, { value: "schema" }), /does not match/);
+  await assert.rejects(
+    kafka.send("avro", { value: {} }, { value: { subject: "none" } }),
+    /"none" has no schema/,
+  );
+  const records = await firstRecords(kafka.consume("avro", { value: "schema" }), 3);
+  assert.deepEqual(records.map(({ value }) => value), [{ id: 0 }, { id: 1 }, { id: 2 }]);
+  const [, raw] = await firstRecords(kafka.consume<Uint8Array>("avro", { value: "bytes" }), 2);
+  assert.deepEqual([raw!.value.length, raw!.value[0], raw!.value[5]], [6, 0, 2]);
+});
+
+Deno.test("client: invalid arguments are refused by name, without secrets", async () => {
+  const { bootstrap } = target();
+  const refused = (call: () => unknown, message: RegExp) =>
+    assert.rejects(async () => await call(), { name: "TypeError", message });
+  const connecting = (options: unknown) => () => connect(bootstrap, options as ConnectOptions);
+  await refused(connecting({ clientID: "a" }), /unknown option "clientID"; did you mean clientId/);
+  await refused(connecting({ tls: { rejectUnauthorized: false } }), /unknown option "rejectUnauthorized"/);
+  await refused(connecting({ sasl: { username: "a", password: 1234 } }), /password is of type number/);
+  await refused(connecting({ configs: { "linger.ms": "5" } }), /linger.ms is not supported/);
+  const unprotected = { "security.protocol": "PLAINTEXT", "ssl.truststore.location": "ca.pem" };
+  await refused(connecting({ configs: unprotected }), /ssl.truststore.location has no effect/);
+  const kafka = await clientAt(target());
+  await refused(() => kafka.send("t", { messages: [] } as never), /unknown option "messages"/);
+  await refused(() => kafka.send("t", { key: "a" } as never), /has no value/);
+  await refused(() => kafka.send("t", { value: 1, partition: -1 }), /partition is -1; expected an integer/);
+  await refused(() => kafka.send("t", { value: 1, headers: { n: 1 as never } }), /header "n" is 1/);
+  await refused(() => kafka.consume("t", { groupId: "g" } as never), /unknown option "groupId"/);
+  await refused(() => kafka.consume("t", { autoCommit: false }), /requires a group/);
+  await refused(() => kafka.work("t", { parallel: 0 }, () => {}), /parallel is 0/);
+  await refused(() => kafka.admin.createTopic({ topic: "t", size: 1 } as never), /size is not a field/);
+  await kafka.close();
+  await refused(() => kafka.send("t", { value: 1 }), /the client is closed/);
+});
+
+Deno.test("client: a signal ends a call, and an unreachable cluster has a code", async () => {
+  const nobody = `127.0.0.1:${freePort()}`;
+  await assert.rejects(connect(nobody, { timeout: 100 }), { code: "NETWORK_EXCEPTION", retriable: true });
+  await assert.rejects(connect(nobody, { timeout: "1h", signal: AbortSignal.timeout(50) }), {
+    name: "TimeoutError",
+  });
+  await using kafka = await clientAt(target());
+  const signal = AbortSignal.abort();
+  await assert.rejects(kafka.send("signals", { value: "never" }, { signal }), { name: "AbortError" });
+  await kafka.work("signals", { signal }, () => {}).done;
+  await kafka.send("signals", { value: "first" });
+  await kafka.send("signals", { value: "second" });
+  const stop = new AbortController();
+  for await (const { value } of kafka.consume("signals", { group: "signals", signal: stop.signal })) {
+    stop.abort();
+    await sleep(20);
+    assert.equal(value, "first");
+  }
+  assert.equal((await firstRecords(kafka.consume("signals", { group: "signals" }), 1))[0]!.value, "second");
+});
+
+Deno.test("client: over TLS, a worker with only READ begins with the backlog", async () => {
+  const secured = await Secured.make(["127.0.0.1"]);
+  await using broker = await startBroker({ configs: secured.configs });
+  const { authority, user, password } = secured.access;
+  const as = (username: string, password: string) =>
+    clientAt({
+      bootstrap: bootstrapOf(broker.address),
+      options: { tls: { ca: Deno.readTextFileSync(authority) }, sasl: { username, password } },
+    });
+  await assert.rejects(as(user, "wrong"), { code: "SASL_AUTHENTICATION_FAILED" });
+  await using admin = await as(user, password);
+  await admin.send("jobs", recordsOf([1, 2]));
+  await admin.admin.createUser({ user: "ann", password: 'a"\\b' });
+  await admin.admin.addAcls({
+    user: "ann",
+    operations: ["read"],
+    resources: ["topic:jobs", "group:jobs-workers"],
+  });
+  await using ann = await as("ann", 'a"\\b');
+  await assert.rejects(ann.send("jobs", { value: 3 }), { code: /AUTHORIZATION_FAILED/ });
+  await assert.rejects(ann.work("jobs", { group: "other" }, () => {}).done, {
+    code: "GROUP_AUTHORIZATION_FAILED",
+  });
+  const values: unknown[] = [];
+  const worker = ann.work("jobs", {}, ({ value }) => values.push(value));
+  await Promise.race([worker.done, until(() => values.length === 2, "the backlog")]);
+  assert.deepEqual(values, [1, 2]);
+});
+
+Deno.test("client: a worker and a consumer go on when a broker is killed", async () => {
+  await using cluster = await startCluster({ configs: { "min.insync.replicas": 2 } });
+  await using kafka = await clientAt({ bootstrap: cluster.bootstrap });
+  await kafka.admin.createTopic({ topic: "jobs", partitions: 3, replicationFactor: 3 });
+  await kafka.send("jobs", recordsOf(numbers(60)));
+  const [worked, read] = [new Set<unknown>(), new Set<unknown>()];
+  const slots = { running: 0, most: 0 };
+  const worker = kafka.work("jobs", { parallel: 2 }, async ({ value }) => {
+    slots.most = Math.max(slots.most, ++slots.running);
+    await sleep(5);
+    slots.running--;
+    worked.add(value);
+  });
+  const reading = (async () => {
+    for await (const { value } of kafka.consume("jobs", { group: "readers" })) {
+      if (read.add(value).size === 120) break;
+    }
+  })();
+  await until(() => worked.size === 60 && read.size === 60, "the first records");
+  const { groups } = await kafka.admin.listGroups();
+  await cluster.kill(groups.find(({ groupId }) => groupId === "readers")!.coordinator);
+  await kafka.send("jobs", recordsOf(numbers(60, 60)));
+  await Promise.race([worker.done, until(() => worked.size === 120, "all jobs")]);
+  await reading;
+  assert.equal(slots.most, 2);
+});
