@@ -243,6 +243,8 @@ Deno.test("history: stored records stay when only the metadata log goes back, as
   }
   Deno.removeSync(metadata, { recursive: true });
   cpSync(earlier, metadata, { recursive: true });
+  await assert.rejects(run(folder, directory), /has lost the committed offsets/);
+  Deno.removeSync(`${directory}/.sluice_committed`);
   await using node = await run(folder, directory);
   await node.at(EARLIEST, 0);
   await eventually(async () => assert.deepEqual(await readTiered(node.client, place, 0), filled(0, 60)));
