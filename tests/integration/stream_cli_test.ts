@@ -81,7 +81,7 @@ Deno.test("a record that is not JSON ends the program with its place and with wh
   const { code, stderr } = await runSluice(["stream", "run", program, ...address]);
   assert.equal(code, 1);
   assert.match(stderr, /-0 at offset 0: .*JSON/);
-  assert.match(stderr, /value: "text" .*\n--dead-letter-topic TOPIC/);
+  assert.match(stderr, /value: "text" .*\nUse --dead-letter-topic TOPIC/);
 });
 
 Deno.test("a program that throws before its first record is told the place in its file", async () => {
