@@ -45,7 +45,7 @@ Deno.test("CSV reads the same with any delimiter, line end and encoding", async 
   const text = 'id,note,n\n007,"a ""b"";\tü",9007199254740993\n\n,,\n8,,\n';
   const withDelimiter = (sign: string) => text.replaceAll(",", sign);
   const wide = new Uint8Array(new Uint16Array([...`\ufeff${text}`].map((one) => one.charCodeAt(0))).buffer);
-  const ends = ["\r\n", "\r"].map((end) => text.replaceAll("\n", end));
+  const ends = ["\r\n", "\r", ",\n"].map((end) => text.replaceAll("\n", end));
   for (
     const content of [
       text,

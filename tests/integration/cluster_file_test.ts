@@ -40,6 +40,8 @@ acls:
   - { principal: "Group:ops", operations: all, resources: cluster, deny: true, host: 10.1.2.3 }
 quotas:
   - { user: "*", clientId: app, limits: { producer_byte_rate: 1MiB, request_percentage: 12.5 } }
+groups:
+  workers: { configs: { share.retry.backoff.ms: 2s, errors.deadletterqueue.topic.name: dlq.jobs } }
 `;
 
 const folder = temporaryDirectory();
@@ -87,6 +89,8 @@ Deno.test("a file is applied once, refused as a whole, pruned on request, and ex
       assert.equal(await done("apply", saved(text), "--prune"), "");
     }
     assert.match(exported, /retention.bytes: 9223372036854775806\n/);
+    assert.match(exported, /^groups:\n {2}workers:\n[^]*share.retry.backoff.ms: 2000\n/m);
+    assert.match((await run("apply", saved("\n"))).stderr, /the file is empty/);
     const { stderr } = await run("apply", saved(FILE));
     assert.match(
       stderr,
@@ -117,6 +121,7 @@ Deno.test("a file is applied once, refused as a whole, pruned on request, and ex
       ["  orders: { configs: { retention.mss: 1 } }", /:3: .*did you mean retention.ms\?/],
       ["  orders: { configs: { retention.ms: soon } }", /:3: .*"soon" is not a duration/],
       ["  orders: { configs: { no.such.setting: 1 } }", /:3: topics.orders: .*no.such.setting/],
+      ["  orders: { configs: { retention.ms: } }", /:3: .*missing value; write null/],
       ["  first: {}", /:3: topics.first: duplicate key/],
       ["  a.b: {}\n  a_b: {}", /:4: topics.a_b: the name collides with "a.b"/],
       ["topic: {}", /:3: topic: unknown key; did you mean topics\?/],
@@ -158,7 +163,9 @@ Deno.test("a file is applied once, refused as a whole, pruned on request, and ex
         await done("export", "--only", "topics", "--only", "acls"),
         "topics:\n  orders:\n    partitions: 4\n    replicationFactor: 1\n    configs:\n      retention.ms: 86400000\n",
       );
-      assert.match(await done("export"), /^quotas:[^]*^users:/m);
+      assert.match(await done("export"), /^groups:[^]*^quotas:[^]*^users:/m);
+      await done("apply", saved("groups: {}"), "--prune", "--yes");
+      assert.equal(await done("export", "--only", "groups"), "{}\n");
     },
   );
 });

@@ -11,6 +11,7 @@ import type { Disk } from "../../platform/disk.ts";
 import { aclsSection } from "./acls.ts";
 import { configsSection } from "./configs.ts";
 import { Field } from "./field.ts";
+import { groupsSection } from "./groups.ts";
 import { quotasSection } from "./quotas.ts";
 import { schemasSection } from "./schemas.ts";
 import { Variables } from "./secrets.ts";
@@ -22,6 +23,7 @@ import { usersSection } from "./users.ts";
 const sections = {
   configs: configsSection,
   topics: topicsSection,
+  groups: groupsSection,
   schemas: schemasSection,
   quotas: quotasSection,
   acls: aclsSection,
@@ -44,6 +46,8 @@ export function readClusterFile(
   { disk, env, content = disk.readFile(path) }: FileAccess,
 ): Planner {
   const root = Field.parse(path, content instanceof Uint8Array ? savedText(path, content) : content);
+  // A failed export leaves an empty file.
+  if (root.isBlank) throw root.invalid('the file is empty; expected a section such as "topics:"');
   const fields = root.fields(SECTION_NAMES);
   const sources = { env, readFile: (other: string) => disk.readFile(resolve(dirname(path), other)) };
   const planners = SECTION_NAMES.flatMap((name) =>

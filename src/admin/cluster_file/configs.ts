@@ -1,4 +1,4 @@
-/** Configs in a cluster file: those of a topic, and the section `configs` for all brokers. */
+/** Configs in a cluster file: those of a topic or a group, and the section `configs` for all brokers. */
 
 import {
   alterConfigs,
@@ -16,7 +16,7 @@ import { brokerTable, definitionIn, type Table } from "../../config/table.ts";
 import { setConfigs } from "../configs.ts";
 import type { Field } from "./field.ts";
 import { Secret, type Sources, type Variables } from "./secrets.ts";
-import { type PlanOptions, type Section, step } from "./section.ts";
+import { type PlanOptions, type Section, type Step, step } from "./section.ts";
 
 /** A change of a config with its description for the plan. */
 export interface PlannedConfig extends ConfigChange {
@@ -26,12 +26,17 @@ export interface PlannedConfig extends ConfigChange {
 /** The throttles of running partition moves, which the tools set and remove. */
 const THROTTLE = /^(leader|follower)\.replication\.throttled\./;
 const ALL_BROKERS: ConfigResource = { type: ResourceType.BROKER, name: "" };
+const SOURCES: Readonly<Record<number, ConfigEntry["source"]>> = {
+  [ResourceType.TOPIC]: "topic",
+  [ResourceType.GROUP]: "group",
+  [ResourceType.BROKER]: "cluster",
+};
 /** The controller sets it for all brokers and refuses to remove it (KIP-966). */
 const ALWAYS_SET = "min.insync.replicas";
 
-/** The configs that are set on a topic, or for all brokers. */
+/** The configs that are set on a topic or a group, or for all brokers. */
 export async function ownConfigs(cluster: Cluster, resource: ConfigResource): Promise<ConfigEntry[]> {
-  const source = resource.type === ResourceType.TOPIC ? "topic" : "cluster";
+  const source = SOURCES[resource.type];
   return (await describeConfigs(cluster, resource)).filter((one) => one.source === source);
 }
 
@@ -69,6 +74,9 @@ export class WantedConfigs {
     for (const [name, field] of configs?.entries() ?? []) {
       const near = misspelling(name, table);
       if (near !== null) throw field.invalid(`unknown config; did you mean ${near}?`);
+      if (field.isBlank) {
+        throw field.invalid('missing value; write null for the default, or "" for an empty text');
+      }
       const isSecret = field.isMap || definitionIn(table, baseName(name))?.type === "password";
       const text = () => field.oneOrMore().map((one) => one.text()).join();
       this.#values.set(name, {
@@ -113,24 +121,32 @@ export class WantedConfigs {
   }
 }
 
+/** The validated step that gives a group, or all brokers, the wanted configs. */
+export async function planConfigs(
+  wanted: WantedConfigs,
+  resource: ConfigResource,
+  options: PlanOptions,
+): Promise<Step[]> {
+  const { cluster } = options;
+  const changes = wanted.changesOf(await ownConfigs(cluster, resource), options);
+  if (changes.length === 0) return [];
+  await validateConfigs(cluster, resource, changes);
+  const subject = resource.type === ResourceType.GROUP
+    ? { kind: "group", name: resource.name } as const
+    : { kind: "config", name: "all brokers" } as const;
+  const details = changes.map(({ detail }) => detail);
+  return [
+    step(
+      { action: "change", ...subject, details },
+      () => setConfigs(cluster, resource, configsByName(changes)),
+    ),
+  ];
+}
+
 export const configsSection: Section = {
   read(section, sources) {
     const wanted = new WantedConfigs(section, brokerTable, sources);
-    return async (options) => {
-      const { cluster } = options;
-      const changes = wanted.changesOf(await section.requested(ownConfigs(cluster, ALL_BROKERS)), options);
-      if (changes.length === 0) return [];
-      await section.requested(validateConfigs(cluster, ALL_BROKERS, changes));
-      return [step(
-        {
-          action: "change",
-          kind: "config",
-          name: "all brokers",
-          details: changes.map(({ detail }) => detail),
-        },
-        () => setConfigs(cluster, ALL_BROKERS, configsByName(changes)),
-      )];
-    };
+    return (options) => section.requested(planConfigs(wanted, ALL_BROKERS, options));
   },
   export: async ({ cluster }, variables) =>
     exportedConfigs(await ownConfigs(cluster, ALL_BROKERS), variables),

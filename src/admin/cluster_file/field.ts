@@ -74,6 +74,11 @@ export class Field {
     return isScalar(this.#node) ? this.#node.value === null : this.#node === null;
   }
 
+  /** Whether nothing is written, not even `null`. */
+  get isBlank(): boolean {
+    return this.#node === null || (isScalar(this.#node) && this.isNull && this.#node.source === "");
+  }
+
   get isMap(): boolean {
     return isMap(this.#node);
   }

@@ -8,7 +8,7 @@ import type { Sources, Variables } from "./secrets.ts";
 /** One difference between a file and a cluster. It never contains a secret. */
 export interface Change {
   readonly action: "create" | "change" | "delete";
-  readonly kind: "config" | "topic" | "user" | "acl" | "quota" | "schema";
+  readonly kind: "config" | "topic" | "group" | "user" | "acl" | "quota" | "schema";
   readonly name: string;
   readonly details: readonly string[];
 }

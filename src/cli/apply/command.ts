@@ -35,7 +35,9 @@ export const applyCommand = defineCommand({
   run: async (options, context) => await (await import("./run.ts")).runApply(options, context),
 });
 
-const section = choice(["configs", "topics", "schemas", "quotas", "acls", "users"], { metavar: "SECTION" });
+const section = choice(["configs", "topics", "groups", "schemas", "quotas", "acls", "users"], {
+  metavar: "SECTION",
+});
 
 const exportFlags = {
   only: multiple(option("--only", section, { description: message`Only this section. May be repeated.` })),

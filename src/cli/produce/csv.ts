@@ -101,6 +101,8 @@ function delimiterOf(text: string): string {
 
 function headerOf(cells: readonly string[], { keyColumn, jsonColumns }: CsvOptions): string[] {
   const names = cells.map((cell) => cell.trim());
+  // Spreadsheets write empty columns at the end.
+  while (names.at(-1) === "") names.pop();
   const seen = new Set<string>();
   for (const [index, name] of names.entries()) {
     if (name === "") throw new UsageError(`column ${index + 1} has no name in the header line`);
@@ -119,7 +121,7 @@ function recordOf(
   names: readonly string[],
   { keyColumn, jsonColumns }: CsvOptions,
 ): Line {
-  if (cells.length !== names.length) {
+  if (cells.length < names.length || cells.slice(names.length).some((cell) => cell.trim() !== "")) {
     return new UsageError(`the header line has ${names.length} columns, and this row has ${cells.length}`);
   }
   const values: unknown[] = [...cells];

@@ -3,6 +3,7 @@
 import { ErrorCode } from "../../protocol/error_codes.ts";
 import { describeConfigs as describeConfigsApi } from "../../protocol/messages/32_describe_configs.ts";
 import { incrementalAlterConfigs as alterConfigsApi } from "../../protocol/messages/44_incremental_alter_configs.ts";
+import { listConfigResources } from "../../protocol/messages/74_list_config_resources.ts";
 import type { Cluster } from "../cluster.ts";
 import { mustSucceed } from "../errors.ts";
 import { callController, type Outcome } from "./call.ts";
@@ -69,6 +70,17 @@ export async function describeConfigs(
     isSensitive: one.isSensitive,
     ...documentation && { documentation: one.documentation ?? null },
   })).sort((a, b) => a.name < b.name ? -1 : 1);
+}
+
+/** The groups that have configs of their own, sorted; null when the brokers cannot list them (KIP-1142). */
+export async function groupsWithConfigs(cluster: Cluster): Promise<string[] | null> {
+  await cluster.refresh([]);
+  const [brokerId = -1] = cluster.brokers.keys();
+  const connection = await cluster.connectionTo(brokerId);
+  if ((connection.versionsOf(listConfigResources)?.max ?? 0) < 1) return null;
+  const response = await connection.send(listConfigResources, { resourceTypes: [ResourceType.GROUP] });
+  mustSucceed("list the groups with configs", response);
+  return response.configResources.map(({ resourceName }) => resourceName).sort();
 }
 
 /** The value of one config for many topics; deleted topics are left out. */

@@ -8,6 +8,7 @@ const file = (partitions: number, password: string) =>
   `configs: { log.retention.ms: 3d }
 topics:
   filed: { partitions: ${partitions}, configs: { retention.ms: 7d, min.cleanable.dirty.ratio: 1, cleanup.policy: [compact, delete] } }
+groups: { filed: { configs: { share.auto.offset.reset: earliest } } }
 users: { filed: { password: ${password} } }
 acls: [{ user: filed, operations: [read, describe], resources: ["topic:filed", "group:filed-*"] }]
 quotas: [{ user: filed, clientId: "*", limits: { producer_byte_rate: 1MiB } }]
@@ -22,7 +23,7 @@ export async function checkClusterFile(login: readonly string[], env: Record<str
     return stdout;
   };
   const settles = (input: string) => eventually(async () => assert.equal(await applied(input, "--plan"), ""));
-  assert.equal((await applied(file(2, "one"))).trimEnd().split("\n").length, 8);
+  assert.equal((await applied(file(2, "one"))).trimEnd().split("\n").length, 9);
   await settles(file(2, "one"));
   assert.equal(
     await applied(file(3, "two")),

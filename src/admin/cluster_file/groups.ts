@@ -1,0 +1,42 @@
+/** The section `groups` of a cluster file: the configs of groups, such as the retries of a share group. */
+
+import { groupsWithConfigs, ResourceType } from "../../client/admin/configs.ts";
+import { groupTable } from "../../config/table.ts";
+import { groupId } from "../fields.ts";
+import { exportedConfigs, ownConfigs, planConfigs, WantedConfigs } from "./configs.ts";
+import { forEach, type Section, type Target } from "./section.ts";
+
+const resourceOf = (name: string) => ({ type: ResourceType.GROUP, name });
+
+async function configuredGroups({ cluster, note }: Target): Promise<string[]> {
+  const names = await groupsWithConfigs(cluster);
+  if (names === null) note("the configs of groups are left out: brokers before Kafka 4.1 cannot list them");
+  return names ?? [];
+}
+
+export const groupsSection: Section = {
+  read(section, sources) {
+    const wanted = new Map([...section.entries()].map(([name, field]) => {
+      const configs = new WantedConfigs(field.fields(["configs"]).configs, groupTable, sources);
+      return [field.parsed(() => groupId.read(name)), { field, configs }];
+    }));
+    const unnamed = { field: section, configs: new WantedConfigs(undefined, groupTable, sources) };
+    return async (options) => {
+      const others = options.prune ? await section.requested(configuredGroups(options)) : [];
+      const steps = await forEach(new Set([...wanted.keys(), ...others]), (name) => {
+        const { field, configs } = wanted.get(name) ?? unnamed;
+        return field.requested(planConfigs(configs, resourceOf(name), options));
+      });
+      return steps.flat();
+    };
+  },
+  async export(target, variables) {
+    const names = await configuredGroups(target);
+    const own = await forEach(names, (name) => ownConfigs(target.cluster, resourceOf(name)));
+    return new Map(
+      names.flatMap((name, index) =>
+        own[index]!.length === 0 ? [] : [[name, { configs: exportedConfigs(own[index]!, variables) }]]
+      ),
+    );
+  },
+};
