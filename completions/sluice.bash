@@ -795,7 +795,7 @@ __sluice_words() {
       esac ;;
     "export "*)
       case $prev in
-        --only) words="configs topics schemas quotas acls users" ;;
+        --only) words="configs topics groups schemas quotas acls users" ;;
         --registry) : ;;
         --context) names=$(__sluice_names context) ;;
         -b | --bootstrap) : ;;

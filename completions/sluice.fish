@@ -700,7 +700,7 @@ complete -c sluice -n '__sluice_in apply' -s o -l output -x -a 'table json' -d '
 complete -c sluice -n '__sluice_in apply' -l heads -d 'Print table headers in a pipe'
 complete -c sluice -n '__sluice_in apply' -s h -l help -d 'Show help for the command'
 complete -c sluice -n '__sluice_in apply' -F
-complete -c sluice -n '__sluice_in export' -l only -x -a 'configs topics schemas quotas acls users' -d 'Only this section'
+complete -c sluice -n '__sluice_in export' -l only -x -a 'configs topics groups schemas quotas acls users' -d 'Only this section'
 complete -c sluice -n '__sluice_in export' -l registry -x -d 'The URL of the schema registry'
 complete -c sluice -n '__sluice_in export' -l context -x -a '(__sluice_names context)' -d 'Use a saved context for this command'
 complete -c sluice -n '__sluice_in export' -s b -l bootstrap -x -d 'Bootstrap brokers'

@@ -8,6 +8,7 @@ import { messageOf } from "../core/errors.ts";
 import type { Logger } from "../core/logger.ts";
 import { Retries } from "../platform/retries.ts";
 import { ErrorCode } from "../protocol/error_codes.ts";
+import { INVALID_SCHEMA, RegistryError } from "../registry/errors.ts";
 import type { Node } from "./node.ts";
 
 export { type FileAccess, readClusterFile } from "../admin/cluster_file/cluster_file.ts";
@@ -54,6 +55,8 @@ export async function applyAtStart(
 /** Other nodes may still start, or apply the same file at this moment. */
 function mayPass(error: unknown, { isSingleNode }: BrokerConfig): boolean {
   const cause = (error instanceof Error ? error.cause : undefined) ?? error;
+  // A subject that another node is just registering lacks its settings, or some of its history.
+  if (cause instanceof RegistryError) return !isSingleNode && cause.code !== INVALID_SCHEMA;
   const code = cause instanceof BrokerError ? cause.code : null;
   if (code === ErrorCode.INVALID_REPLICATION_FACTOR || code === ErrorCode.INVALID_PARTITIONS) {
     return !isSingleNode;
