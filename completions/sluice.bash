@@ -1606,7 +1606,7 @@ __sluice_words() {
       case $prev in
         *) case $cur in
           -*) words="-h --help" ;;
-          *) words="broker controller topic produce consume work group schema config apply export user transaction acl quota cluster certificate log stream dashboard bench doctor context demo help completions clients typescript scripting dashboard searching consumer-groups queues workers retention cluster-file testing running clustering sizing remote-storage buckets security monitoring damage backup upgrading troubleshooting migrating exactly-once streams stream-reference rest schema-registry limits configs metrics" ;;
+          *) words="broker controller topic produce consume work group schema config apply export user transaction acl quota cluster certificate log stream dashboard bench doctor context demo help completions clients typescript scripting console searching consumer-groups queues workers retention cluster-file testing running clustering sizing remote-storage buckets security monitoring damage backup upgrading troubleshooting migrating exactly-once streams stream-reference rest schema-registry limits configs metrics" ;;
         esac ;;
       esac ;;
     "completions "*)

@@ -41,6 +41,7 @@ async function codecs({ run }: Bench): Promise<void> {
   const names = ["none", "gzip", "snappy", "lz4", "zstd"];
   for (const codec of names) await run(`produce codecs -z ${codec}`, lineOf(codec));
   assert.equal(await run("consume codecs --from start --exit"), names.map(lineOf).join(""));
+  assert.equal(await run("consume codecs --exit --filter /^gz/.test(value)"), lineOf("gzip"));
 }
 
 async function clusterFileAndCsv({ session, run }: Bench): Promise<void> {
@@ -183,7 +184,7 @@ async function coresWithTlsAndLogin({ session }: Bench): Promise<void> {
 }
 
 export const FEATURES: Readonly<Record<string, (bench: Bench) => Promise<void>>> = {
-  "records with each codec": codecs,
+  "records with each codec, and a filter": codecs,
   "a cluster file and CSV": clusterFileAndCsv,
   "a group and a transaction": groupAndTransaction,
   "a worker with a command": queue,

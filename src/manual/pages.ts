@@ -28,9 +28,9 @@ export const manualPages: readonly ManualPage[] = [
     load: () => import("./scripting.md", { with: { type: "text" } }),
   },
   {
-    name: "dashboard",
-    brief: "The pages, and serving them for any Kafka",
-    load: () => import("./dashboard.md", { with: { type: "text" } }),
+    name: "console",
+    brief: "The dashboard, also for any Kafka",
+    load: () => import("./console.md", { with: { type: "text" } }),
   },
   {
     name: "searching",

@@ -50,7 +50,7 @@ const SCENES: Readonly<Record<string, Scene | (() => Promise<Scene>)>> = {
   typescript: { setup: `${BROKER}; mkdir node_modules; ln -s ${root} node_modules/sluice` },
   workers: { setup: BROKER },
   scripting: { setup: BROKER },
-  dashboard: { setup: BROKER },
+  console: { setup: BROKER },
   searching: { setup: BROKER },
   "consumer-groups": { setup: BROKER, env: ONE_BROKER },
   queues: { setup: `${BROKER}; echo one | sluice produce jobs` },

@@ -2604,6 +2604,7 @@ function Fold({ open, children }) {
   const isFolded = useSignal(false);
   return /* @__PURE__ */ jsxs(Fragment, {
     children: [
+      open,
       children.length > 0 && /* @__PURE__ */ jsx("button", {
         type: "button",
         class: "fold",
@@ -2611,7 +2612,6 @@ function Fold({ open, children }) {
         "aria-expanded": !isFolded.value,
         onClick: () => isFolded.value = !isFolded.value
       }),
-      open,
       isFolded.value ? "…" : children,
       open === "{" ? "}" : "]"
     ]

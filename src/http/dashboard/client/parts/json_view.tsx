@@ -39,6 +39,7 @@ function Fold({ open, children }: { open: string; children: ComponentChildren[] 
   const isFolded = useSignal(false);
   return (
     <>
+      {open}
       {children.length > 0 && (
         <button
           type="button"
@@ -48,7 +49,6 @@ function Fold({ open, children }: { open: string; children: ComponentChildren[] 
           onClick={() => isFolded.value = !isFolded.value}
         />
       )}
-      {open}
       {isFolded.value ? "…" : children}
       {open === "{" ? "}" : "]"}
     </>
