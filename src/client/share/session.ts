@@ -72,6 +72,8 @@ export class ShareSession {
   #named: ReadonlyMap<string, SharePlace> = new Map();
   #connection: ClientConnection | null = null;
   #epoch = OPEN_EPOCH;
+  /** Whether the last request has failed: an outage is logged once. */
+  #isFailing = false;
 
   constructor(cluster: Cluster, options: SessionOptions) {
     this.#cluster = cluster;
@@ -113,6 +115,7 @@ export class ShareSession {
    * Throws `BrokerError` for a final refusal.
    */
   async exchange(limits: FetchLimits | null): Promise<Delivery[]> {
+    const hadRecords = this.hasLocks || this.hasAcknowledgements;
     try {
       if (this.renewalMs <= this.#nowMs()) await this.#renew();
       // A partition that a fetch names for an acknowledgement would join the session.
@@ -121,13 +124,14 @@ export class ShareSession {
       if (this.hasAcknowledgements && !fitsFetch) await this.#acknowledge();
       return limits === null ? [] : await this.#fetch(limits, fitsFetch ? this.#takeAcknowledgements() : []);
     } catch (error) {
+      const message = hadRecords
+        ? "lost the share session; its records may be delivered again"
+        : "cannot fetch from a broker, retrying";
       this.#reset();
       if (!isConnectionError(error) && !isRetriable(error)) throw error;
       const { brokerId: broker, onStale } = this.#options;
-      this.#cluster.options.logger.warn("lost the share session; its records may be delivered again", {
-        broker,
-        reason: messageOf(error),
-      });
+      if (!this.#isFailing) this.#cluster.options.logger.warn(message, { broker, reason: messageOf(error) });
+      this.#isFailing = true;
       onStale();
       return [];
     }
@@ -169,6 +173,7 @@ export class ShareSession {
     }, { timeoutMs: maxWaitMs + this.#cluster.options.requestTimeoutMs });
     mustSucceed(`fetch for share group "${this.#options.groupId}"`, response);
     this.#named = wanted;
+    this.#isFailing = false;
     this.fetchedMs = this.#nowMs();
     const acquired: Delivery[] = [];
     let isRefused = false;
