@@ -1,10 +1,12 @@
 /** `sluice/client` against Sluice. tests/interop/console/kafka_test.ts runs the common cases against Apache Kafka. */
 
 import assert from "node:assert/strict";
+import { GroupConsumer } from "../../src/client/group/group_consumer.ts";
 import { connect } from "../../src/package/client/client.ts";
 import type { ConnectOptions } from "../../src/package/client/index.d.cts";
 import { freePort } from "../../scripts/free_ports.ts";
 import { bootstrapOf, sharedBroker, startBroker, temporaryDirectory } from "../harness/broker.ts";
+import { clientOf } from "../harness/client.ts";
 import { startCluster } from "../harness/cluster.ts";
 import { runCommand } from "../harness/command.ts";
 import { until } from "../harness/eventually.ts";
@@ -23,6 +25,28 @@ const shared = sharedBroker({ configs: QUICK_GROUPS });
 const target = () => ({ bootstrap: bootstrapOf(shared.address) });
 
 Deno.test("client: the cases that Apache Kafka passes", (t) => checkClient(t, target()));
+
+Deno.test("client: a member of KIP-848 that stops polling loses its partitions, and joins again", async () => {
+  await using kafka = await clientAt(target());
+  await kafka.send("stalled", recordsOf([0, 1]));
+  using cluster = clientOf([shared.address]);
+  const lost: string[] = [];
+  const member = new GroupConsumer(cluster, {
+    groupId: "stalled",
+    topics: ["stalled"],
+    protocol: "consumer",
+    startAt: { at: "start" },
+    rebalanceTimeoutMs: 500,
+    listener: { onLost: (partitions) => void lost.push(...partitions.keys()) },
+  });
+  await using _ = { [Symbol.asyncDispose]: () => member.close() };
+  assert.equal((await member.next())!.fromOffset, 0);
+  await until(() => member.generationId === -1, "the member leaves");
+  assert.throws(() => member.progress(), /no longer in the group/);
+  assert.equal(await member.keepUp(), false);
+  assert.equal((await member.next())!.fromOffset, 0);
+  assert.equal(lost[0], "stalled");
+});
 
 Deno.test("client: a delayed record reaches a worker when it is due", async () => {
   await using kafka = await clientAt(target());
@@ -74,7 +98,7 @@ Deno.test("client: invalid arguments are refused by name, without secrets", asyn
   await refused(() => kafka.consume("t", { groupId: "g" } as never), /unknown option "groupId"/);
   await refused(() => kafka.consume("t", { autoCommit: false }), /requires a group/);
   await refused(() => kafka.work("t", { parallel: 0 }, () => {}), /parallel is 0/);
-  await refused(() => kafka.admin.createTopic({ topic: "t", size: 1 } as never), /size is not a field/);
+  await refused(() => kafka.admin.createTopic({ topic: "t", size: 1 } as never), /size is an unknown field/);
   await kafka.close();
   await refused(() => kafka.send("t", { value: 1 }), /the client is closed/);
 });
