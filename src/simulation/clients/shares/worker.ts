@@ -122,7 +122,9 @@ export class Worker extends SessionClient {
       const job = JSON.parse(textOf(value!)!) as Job;
       const delivery = { job, partition, offset, leaderEpoch, askedUs, receivedUs: scheduler.nowUs };
       context.note(this.name, "got", job.name, partition, offset, range.deliveryCount, leaderEpoch);
-      jobs.onDelivered(delivery, node.machine.clock.latestWallMs());
+      // An earlier leader may have found it due, by another clock.
+      const judges = range.deliveryCount > 1 ? context.cluster.nodes : [node];
+      jobs.onDelivered(delivery, Math.max(...judges.map(({ machine }) => machine.clock.latestWallMs())));
       return [delivery];
     });
   }
