@@ -184,7 +184,7 @@ async function coresWithTlsAndLogin({ session }: Bench): Promise<void> {
 }
 
 export const FEATURES: Readonly<Record<string, (bench: Bench) => Promise<void>>> = {
-  "records with each codec, and a filter": codecs,
+  "records with each codec": codecs,
   "a cluster file and CSV": clusterFileAndCsv,
   "a group and a transaction": groupAndTransaction,
   "a worker with a command": queue,
