@@ -102,13 +102,11 @@ export const aclsSection: Section = {
       if (error instanceof BrokerError && error.code === ErrorCode.SECURITY_DISABLED) return [];
       throw error;
     });
-    const { valid = [], invalid = [] } = Object.groupBy(
-      acls,
-      (acl) => isExportable(acl) ? "valid" : "invalid",
-    );
-    for (const acl of invalid) note(`an invalid ACL is not exported: ${aclText(acl)}`);
+    for (const acl of acls.filter((acl) => !isExportable(acl))) {
+      note(`an invalid ACL is not exported: ${aclText(acl)}`);
+    }
     const groups = Map.groupBy(
-      valid.map(ruleOf),
+      acls.filter(isExportable).map(ruleOf),
       ({ principal, resource, permission, host }) => JSON.stringify([principal, resource, permission, host]),
     );
     return [...groups].sort(([a], [b]) => compareTexts(a, b)).map(([, rules]) => {
