@@ -12,7 +12,7 @@ import { groupTombstone } from "./records.ts";
 import type { ShareGroup } from "./share/share_group.ts";
 import { subscribedTopicsOf } from "./subscription.ts";
 import type { ClassicGroupState, GroupRecord, Token } from "./types.ts";
-import { validateCommit } from "./validate.ts";
+import { validateClassicCommit } from "./validate.ts";
 
 /** The protocol type of groups whose subscriptions and assignments the broker can read. */
 export const CONSUMER_PROTOCOL_TYPE = "consumer";
@@ -272,7 +272,7 @@ export class ClassicGroup implements Group {
   }
 
   checkCommit(commit: Commit): number {
-    return validateCommit(this, commit);
+    return validateClassicCommit(this, commit);
   }
 
   checkOffsetFetch(): number {

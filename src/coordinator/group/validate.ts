@@ -34,7 +34,7 @@ export function validateGeneration(
   return generationId === group.generationId ? ErrorCode.NONE : ErrorCode.ILLEGAL_GENERATION;
 }
 
-export function validateCommit(group: ClassicGroup, { type, request }: Commit): number {
+export function validateClassicCommit(group: ClassicGroup, { type, request }: Commit): number {
   const isTransactional = type === "txnOffsetCommit";
   if (group.state === "Dead") return ErrorCode.COORDINATOR_NOT_AVAILABLE;
   const generationId = request.generationIdOrMemberEpoch;
