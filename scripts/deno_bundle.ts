@@ -10,7 +10,7 @@
 import { createRequire } from "node:module";
 import { join } from "node:path";
 import { build, VERSION } from "rolldown";
-import { runtimeName } from "../src/platform/adapters/user_modules.ts";
+import { runtimeName } from "../src/platform/adapters/user_code/user_modules.ts";
 import { root, runProgram } from "./checks/check.ts";
 
 export const BUNDLE_ENTRY = "main.js";

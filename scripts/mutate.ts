@@ -13,11 +13,11 @@ import { mkdtempSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import process from "node:process";
-import type { MutantRun, SeedReport } from "./mutant.ts";
-import { updateTable } from "./mutation_table.ts";
-import { type Mutation, mutations } from "./mutations.ts";
-import { PlantedCode } from "./planted_code.ts";
-import { currentCommit } from "./simulation_host.ts";
+import type { MutantRun, SeedReport } from "./mutations/mutant.ts";
+import { updateTable } from "./mutations/mutation_table.ts";
+import { type Mutation, mutations } from "./mutations/mutations.ts";
+import { PlantedCode } from "./mutations/planted_code.ts";
+import { currentCommit } from "./simulation/simulation_host.ts";
 
 const root = new URL("..", import.meta.url).pathname;
 
@@ -40,7 +40,8 @@ interface Outcome {
 /** A copy of the sources as they were committed. */
 function copySources(): string {
   const directory = mkdtempSync(join(tmpdir(), "sluice-mutate-"));
-  const archive = execFileSync("git", ["archive", "HEAD", "src", "scripts", "deno.json", "deno.lock"], {
+  const paths = ["src", "scripts", "tests/simulator", "deno.json", "deno.lock"];
+  const archive = execFileSync("git", ["archive", "HEAD", ...paths], {
     cwd: root,
     maxBuffer: 1 << 28,
   });
@@ -69,7 +70,13 @@ function runOf(
 /** Runs seeds in the copy of the sources until one fails, hangs or crashes. */
 function runSeeds(directory: string, run: MutantRun, timeoutMs: number): Promise<SeedReport[]> {
   const command = "Deno" in globalThis ? process.execPath : "deno";
-  const child = spawn(command, ["run", "-A", "--no-check", "scripts/mutant.ts", JSON.stringify(run)], {
+  const child = spawn(command, [
+    "run",
+    "-A",
+    "--no-check",
+    "scripts/mutations/mutant.ts",
+    JSON.stringify(run),
+  ], {
     cwd: directory,
     stdio: ["ignore", "pipe", "pipe"],
   });
@@ -206,7 +213,7 @@ async function main(): Promise<void> {
     seeds: Number(option(args, "--seeds", "60")),
     seconds: Number(option(args, "--seconds", "10")),
     timeoutMs: 1000 * Number(option(args, "--timeout", "180")),
-    out: option(args, "--out", join(root, "src/simulation/MUTATIONS.md")),
+    out: option(args, "--out", join(root, "tests/simulator/MUTATIONS.md")),
   };
   const from = Number(option(args, "--from", "1"));
   const jobs = Number(option(args, "--jobs", "1"));

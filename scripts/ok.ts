@@ -5,23 +5,22 @@
  */
 
 import { bannedApiCheck } from "./checks/banned_apis.ts";
-import { type Check, exists, type Outcome, programCheck, root, runProgram } from "./checks/check.ts";
+import { type Check, type Outcome, programCheck, root, runProgram } from "./checks/check.ts";
 import { configUseCheck } from "./checks/config_use.ts";
 import { exportCheck } from "./checks/exports.ts";
 import { floatingPromiseCheck } from "./checks/floating_promises.ts";
 import { layerCheck } from "./checks/layers.ts";
 import { oldestRuntimeCheck } from "./checks/oldest_runtime.ts";
 import { typeCheck } from "./checks/types.ts";
-import { changedTests } from "./changed_tests.ts";
-import { NO_TESTS, runTestFiles, runTests, summaryLine, type TestCounts } from "./run_tests.ts";
+import { changedTests } from "./testing/changed_tests.ts";
+import { NO_TESTS, runTestFiles, runTests, summaryLine, type TestCounts } from "./testing/run_tests.ts";
 
-/** A check by a script of its own, skipped while the script is not there. */
+/** A check by a script of its own. */
 function scriptCheck(name: string, hint: string, [script, ...args]: readonly [string, ...string[]]): Check {
   return {
     name,
     hint,
     async run(): Promise<Outcome> {
-      if (!exists(script)) return { problems: [], skipped: `${script} is absent` };
       const { success, output } = await runProgram(Deno.execPath(), ["run", "-A", script, ...args]);
       if (!success) return { problems: [{ message: output }] };
       const skipped = output.split("\n").find((line) => /\bskip/i.test(line));
@@ -64,26 +63,29 @@ const programChecks: readonly Check[] = [
     "--quiet",
   ]),
   typeCheck,
-  scriptCheck("messages", "Run `deno run -A scripts/generate_messages.ts`.", [
-    "scripts/generate_messages.ts",
+  scriptCheck("messages", "Run `deno run -A scripts/generate/messages.ts`.", [
+    "scripts/generate/messages.ts",
     "--check",
   ]),
-  scriptCheck("crc32c", "Run `deno run -A scripts/build_crc32c.ts`.", ["scripts/build_crc32c.ts", "--check"]),
-  scriptCheck("lz77", "Run `deno run -A scripts/build_lz77.ts`.", ["scripts/build_lz77.ts", "--check"]),
-  scriptCheck("dashboard", "Run `deno run -A scripts/build_dashboard.ts`.", [
-    "scripts/build_dashboard.ts",
+  scriptCheck("crc32c", "Run `deno run -A scripts/generate/crc32c.ts`.", [
+    "scripts/generate/crc32c.ts",
     "--check",
   ]),
-  scriptCheck("documents", "Run `deno run -A scripts/generate_docs.ts`.", [
-    "scripts/generate_docs.ts",
+  scriptCheck("lz77", "Run `deno run -A scripts/generate/lz77.ts`.", ["scripts/generate/lz77.ts", "--check"]),
+  scriptCheck("dashboard", "Run `deno run -A scripts/generate/dashboard.ts`.", [
+    "scripts/generate/dashboard.ts",
     "--check",
   ]),
-  scriptCheck("stream declarations", "Run `deno run -A scripts/generate_stream_types.ts`.", [
-    "scripts/generate_stream_types.ts",
+  scriptCheck("documents", "Run `deno run -A scripts/generate/docs.ts`.", [
+    "scripts/generate/docs.ts",
     "--check",
   ]),
-  scriptCheck("completions", "Run `deno run -A scripts/generate_completions.ts`.", [
-    "scripts/generate_completions.ts",
+  scriptCheck("stream declarations", "Run `deno run -A scripts/generate/stream_types.ts`.", [
+    "scripts/generate/stream_types.ts",
+    "--check",
+  ]),
+  scriptCheck("completions", "Run `deno run -A scripts/generate/completions.ts`.", [
+    "scripts/generate/completions.ts",
     "--check",
   ]),
 ];

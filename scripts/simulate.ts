@@ -10,14 +10,14 @@
 
 import { availableParallelism } from "node:os";
 import process from "node:process";
-import { type FaultKind, faultKinds, isFaultKind } from "../src/simulation/faults/fault_kinds.ts";
+import { type FaultKind, faultKinds, isFaultKind } from "../tests/simulator/faults/fault_kinds.ts";
 import { Prng } from "../src/core/prng.ts";
-import { shrink } from "../src/simulation/shrink.ts";
-import { simulate } from "../src/simulation/simulation.ts";
-import type { RunOptions, RunResult } from "../src/simulation/simulation.ts";
-import { type ClientChoice, clientChoices } from "../src/simulation/workload.ts";
-import { currentCommit, realHost } from "./simulation_host.ts";
-import { runHandedSeeds, type SeedOutcome, shareSeeds, WORKER } from "./simulation_jobs.ts";
+import { shrink } from "../tests/simulator/shrink.ts";
+import { simulate } from "../tests/simulator/simulation.ts";
+import type { RunOptions, RunResult } from "../tests/simulator/simulation.ts";
+import { type ClientChoice, clientChoices } from "../tests/simulator/workload.ts";
+import { currentCommit, realHost } from "./simulation/simulation_host.ts";
+import { runHandedSeeds, type SeedOutcome, shareSeeds, WORKER } from "./simulation/simulation_jobs.ts";
 
 /** How often whoever waits is told how far it is. */
 const PROGRESS_SEEDS = 50;

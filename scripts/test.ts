@@ -1,6 +1,6 @@
 /** `deno task test [PATH...] [--filter NAME]`: runs the tests and ends with a plain line of counts. */
 
-import { runTests, summaryLine } from "./run_tests.ts";
+import { runTests, summaryLine } from "./testing/run_tests.ts";
 
 if (import.meta.main) {
   const counts = await runTests(Deno.args);

@@ -4,7 +4,7 @@
  * measured instead of the sources. Ratios count; absolute figures depend on the machine and its neighbours.
  */
 
-import { startBroker } from "../start_broker.ts";
+import { startBroker } from "../testing/start_broker.ts";
 import { produceFrame, run } from "./load.ts";
 import { createTopic, TOPIC, workloads } from "./workloads.ts";
 import { numberOption } from "./options.ts";

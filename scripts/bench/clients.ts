@@ -9,7 +9,7 @@ import process from "node:process";
 import { Consumer, Producer, stringDeserializers } from "@platformatic/kafka";
 import kafkajs from "kafkajs";
 import { connect } from "../../src/package/client/client.ts";
-import { startBroker } from "../start_broker.ts";
+import { startBroker } from "../testing/start_broker.ts";
 import { numberOption, option } from "./options.ts";
 import { median } from "./statistics.ts";
 

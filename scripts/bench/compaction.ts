@@ -4,11 +4,11 @@
  *     deno run -A scripts/bench/compaction.ts [MiB, 256 unless told] [directory] [part of a load's name]
  */
 
-import { encodeUtf8 } from "../../src/core/bytes.ts";
+import { encodeUtf8 } from "../../src/core/bytes/bytes.ts";
 import { defaultLogConfig, type LogConfig } from "../../src/log/log_config.ts";
 import { LogManager } from "../../src/log/log_manager.ts";
 import type { PartitionLog } from "../../src/log/partition_log.ts";
-import { ZERO_UUID } from "../../src/core/uuid.ts";
+import { ZERO_UUID } from "../../src/core/bytes/uuid.ts";
 import { currentPlatform, currentProcess } from "../../src/platform/adapters/current.ts";
 import type { Timers } from "../../src/platform/platform.ts";
 import { BatchBuilder, type BatchOptions } from "../../src/records/batch_builder.ts";

@@ -11,7 +11,7 @@ import { bucketConfigs, startS3Server } from "../../tests/harness/s3_server.ts";
 import { createTopic, offsetOf } from "../../tests/harness/requests.ts";
 import { WireClient } from "../../tests/harness/wire.ts";
 import { type JavaTools, prepareJava, runMain } from "../golden/java.ts";
-import { startBroker } from "../start_broker.ts";
+import { startBroker } from "../testing/start_broker.ts";
 import { produceFrame, run } from "./load.ts";
 import { numberOption, option } from "./options.ts";
 import { cpuSeconds, peakBytes, sleep } from "./peers/process.ts";

@@ -11,8 +11,8 @@ import type {
   GroupRequestContext,
   GroupResponse,
 } from "../../src/coordinator/group/types.ts";
-import { ByteWriter } from "../../src/core/bytes.ts";
-import { ZERO_UUID } from "../../src/core/uuid.ts";
+import { ByteWriter } from "../../src/core/bytes/bytes.ts";
+import { ZERO_UUID } from "../../src/core/bytes/uuid.ts";
 import { ErrorCode } from "../../src/protocol/error_codes.ts";
 import type { JoinGroupResponse } from "../../src/protocol/messages/11_join_group.ts";
 import { defaultGroupConfig } from "../../tests/harness/group_config.ts";

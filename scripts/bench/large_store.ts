@@ -9,10 +9,16 @@
  */
 
 import type { NodeId } from "../../src/core/ids.ts";
-import { uuidFromRandom } from "../../src/core/uuid.ts";
+import { uuidFromRandom } from "../../src/core/bytes/uuid.ts";
 import { setPartitionLeaderEpoch } from "../../src/records/batch.ts";
-import { INDEXES, LOG, MANIFEST, segmentKey, type TieredPartition } from "../../src/tier/object_keys.ts";
-import { encodeManifest } from "../../src/tier/segment_manifest.ts";
+import {
+  INDEXES,
+  LOG,
+  MANIFEST,
+  segmentKey,
+  type TieredPartition,
+} from "../../src/tier/catalogue/object_keys.ts";
+import { encodeManifest } from "../../src/tier/catalogue/segment_manifest.ts";
 import { batch } from "../../tests/harness/batches.ts";
 import { temporaryDirectory } from "../../tests/harness/broker.ts";
 import { mockBucket } from "../../tests/harness/bucket_mock.ts";
@@ -21,7 +27,7 @@ import { until } from "../../tests/harness/eventually.ts";
 import { createTopic, tryFetch } from "../../tests/harness/requests.ts";
 import { bucketConfigs } from "../../tests/harness/s3_server.ts";
 import { WireClient } from "../../tests/harness/wire.ts";
-import { startBroker } from "../start_broker.ts";
+import { startBroker } from "../testing/start_broker.ts";
 import { numberOption } from "./options.ts";
 
 const segments = numberOption("segments", 20_000);

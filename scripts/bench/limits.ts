@@ -8,7 +8,7 @@
  * counts: the p99.9 of the same waits without the time in which a thread stood ready and had no processor.
  */
 
-import { startBroker } from "../start_broker.ts";
+import { startBroker } from "../testing/start_broker.ts";
 import { fetchFrame, produceFrame, run } from "./load.ts";
 import { offenders, prepare } from "./offenders.ts";
 import type { Target } from "./offending_client.ts";

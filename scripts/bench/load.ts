@@ -3,7 +3,7 @@
  * under way on each connection, and counts the answers. It speaks to the broker and to the bare server alike.
  */
 
-import { ByteWriter, concatenate } from "../../src/core/bytes.ts";
+import { ByteWriter, concatenate } from "../../src/core/bytes/bytes.ts";
 import { codecOf, isFlexible } from "../../src/protocol/codec.ts";
 import { requestHeader } from "../../src/protocol/header.ts";
 import { fetch } from "../../src/protocol/messages/01_fetch.ts";

@@ -4,7 +4,7 @@
  *     deno run -A scripts/bench/log.ts [directory]
  */
 
-import { encodeUtf8 } from "../../src/core/bytes.ts";
+import { encodeUtf8 } from "../../src/core/bytes/bytes.ts";
 import { defaultLogConfig } from "../../src/log/log_config.ts";
 import { createLogContext } from "../../src/log/log_context.ts";
 import { openLog } from "../../src/log/recovery/log_loader.ts";

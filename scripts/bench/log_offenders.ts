@@ -7,7 +7,7 @@ import { writeTxnMarkers } from "../../src/protocol/messages/27_write_txn_marker
 import { fetch as fetchApi } from "../../src/protocol/messages/01_fetch.ts";
 import { BatchCursor } from "../../src/records/batch.ts";
 import { BatchBuilder, type BatchOptions } from "../../src/records/batch_builder.ts";
-import type { ClientConnection } from "../../src/client/connection.ts";
+import type { ClientConnection } from "../../src/client/connection/connection.ts";
 import { createThem, openClient, tally, type Target } from "./offending_client.ts";
 import { sleep } from "./peers/process.ts";
 

@@ -17,7 +17,7 @@ import { batch } from "../../tests/harness/batches.ts";
 import { createTopic } from "../../tests/harness/requests.ts";
 import { logInWith } from "../../tests/harness/secured.ts";
 import { WireClient } from "../../tests/harness/wire.ts";
-import { startBroker } from "../start_broker.ts";
+import { startBroker } from "../testing/start_broker.ts";
 import { numberOption, option } from "./options.ts";
 import { sleep } from "./peers/process.ts";
 import { quantile } from "./statistics.ts";

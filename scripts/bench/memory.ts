@@ -4,7 +4,7 @@
  */
 
 import { metadata } from "../../src/protocol/messages/03_metadata.ts";
-import { startBroker } from "../start_broker.ts";
+import { startBroker } from "../testing/start_broker.ts";
 import { fetchFrame, produceFrame, requestFrame, run } from "./load.ts";
 import { numberOption } from "./options.ts";
 import { residentBytes, sleep } from "./peers/process.ts";

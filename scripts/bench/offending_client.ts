@@ -1,8 +1,8 @@
 /** How the clients that ask for much speak to the broker that {@link file://./limits.ts} has started for them. */
 
-import { ClientConnection } from "../../src/client/connection.ts";
+import { ClientConnection } from "../../src/client/connection/connection.ts";
 import { VERSION } from "../../src/core/version.ts";
-import { denoPlatform } from "../../src/platform/adapters/deno.ts";
+import { denoPlatform } from "../../src/platform/adapters/deno/deno.ts";
 import { ErrorCode, errorInfo } from "../../src/protocol/error_codes.ts";
 import { findCoordinator } from "../../src/protocol/messages/10_find_coordinator.ts";
 import { createTopics } from "../../src/protocol/messages/19_create_topics.ts";

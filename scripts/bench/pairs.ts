@@ -7,7 +7,7 @@
  * which says more on a busy machine.
  */
 
-import { startBroker, type StartedBroker } from "../start_broker.ts";
+import { startBroker, type StartedBroker } from "../testing/start_broker.ts";
 import { produceFrame, run } from "./load.ts";
 import { cpuSeconds } from "./peers/process.ts";
 import { createTopic, TOPIC, type Workload, workloads } from "./workloads.ts";

@@ -8,7 +8,7 @@ import { spawn } from "node:child_process";
 import process from "node:process";
 import { currentPlatform } from "../../src/platform/adapters/current.ts";
 import type { DiskFile } from "../../src/platform/disk.ts";
-import type { Address, Connection } from "../../src/platform/network.ts";
+import type { Address, Connection } from "../../src/platform/network/network.ts";
 
 const platform = await currentPlatform();
 const { clock, disk, network } = platform;

@@ -8,7 +8,7 @@
  * is. Needs Linux and perf.
  */
 
-import { startBroker } from "../start_broker.ts";
+import { startBroker } from "../testing/start_broker.ts";
 import { produceFrame, run } from "./load.ts";
 import { compileNamed } from "./named_executable.ts";
 import { numberOption, option } from "./options.ts";

@@ -7,7 +7,7 @@
 import { BatchView, verifyBatch } from "../../src/records/batch.ts";
 import { BatchBuilder } from "../../src/records/batch_builder.ts";
 import { compress, compressionNames, decompress } from "../../src/records/compression/codec.ts";
-import { crc32c, updateByTables } from "../../src/records/crc32c.ts";
+import { crc32c, updateByTables } from "../../src/records/checksums/crc32c.ts";
 import { RecordCursor } from "../../src/records/record.ts";
 
 const ROUNDS = 5;

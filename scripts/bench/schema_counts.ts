@@ -6,9 +6,9 @@
  */
 
 import { Producer } from "../../src/client/producer/producer.ts";
-import { encodeUtf8 } from "../../src/core/utf8.ts";
+import { encodeUtf8 } from "../../src/core/bytes/utf8.ts";
 import { clientOf } from "../../tests/harness/client.ts";
-import { startBroker, type StartedBroker } from "../start_broker.ts";
+import { startBroker, type StartedBroker } from "../testing/start_broker.ts";
 import { numberOption } from "./options.ts";
 import { cpuSeconds, peakBytes } from "./peers/process.ts";
 

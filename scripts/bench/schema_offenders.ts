@@ -1,7 +1,7 @@
 /** Schemas and records that are small and cost much; see {@link file://./offenders.ts}. Tests use them, too. */
 
-import { concatenate } from "../../src/core/byte_writer.ts";
-import { encodeUtf8 } from "../../src/core/utf8.ts";
+import { concatenate } from "../../src/core/bytes/byte_writer.ts";
+import { encodeUtf8 } from "../../src/core/bytes/utf8.ts";
 import { produce } from "../../src/protocol/messages/00_produce.ts";
 import { BatchBuilder } from "../../src/records/batch_builder.ts";
 import type { SchemaType } from "../../src/schemas/schema.ts";

@@ -6,7 +6,7 @@
  */
 
 import { bunCommand } from "../runtimes.ts";
-import { startBroker } from "../start_broker.ts";
+import { startBroker } from "../testing/start_broker.ts";
 import { numberOption } from "./options.ts";
 import { withChildren } from "./peers/process.ts";
 import { orderOf, SCHEMAS } from "./schema_libraries.ts";

@@ -11,11 +11,11 @@
  * processes by session, so `setsid -w bash -c 'echo -15 > /proc/self/autogroup; exec deno ...'`.
  */
 
-import { ByteReader } from "../../src/core/bytes.ts";
+import { ByteReader } from "../../src/core/bytes/bytes.ts";
 import { codecOf, isFlexible } from "../../src/protocol/codec.ts";
 import { fetch } from "../../src/protocol/messages/01_fetch.ts";
 import { metadata } from "../../src/protocol/messages/03_metadata.ts";
-import { startBroker } from "../start_broker.ts";
+import { startBroker } from "../testing/start_broker.ts";
 import { fetchFrame, produceFrame, requestFrame } from "./load.ts";
 import { cpuSeconds, peakBytes, resetPeak, sleep } from "./peers/process.ts";
 import { numberOption } from "./options.ts";

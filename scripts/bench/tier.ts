@@ -15,7 +15,7 @@ import { bucketConfigs, startS3Server } from "../../tests/harness/s3_server.ts";
 import { kafkaTools } from "../../tests/harness/kafka_tools.ts";
 import { createTopic, offsetOf, produceTo, tryFetch } from "../../tests/harness/requests.ts";
 import { WireClient } from "../../tests/harness/wire.ts";
-import { startBroker, type StartedBroker } from "../start_broker.ts";
+import { startBroker, type StartedBroker } from "../testing/start_broker.ts";
 import { produceFrame, run } from "./load.ts";
 import { numberOption, option } from "./options.ts";
 import { cpuSeconds } from "./peers/process.ts";

@@ -1,7 +1,7 @@
 /** The config table says which configs Sluice acts on. This check holds it to that. */
 
 import ts from "typescript";
-import { baseName } from "../../src/config/listener_prefix.ts";
+import { baseName } from "../../src/config/listeners/listener_prefix.ts";
 import { brokerTable, sameMeaning, type Table, topicTable } from "../../src/config/table.ts";
 import type { Check, Outcome, Problem } from "./check.ts";
 import { ownFiles, walk } from "./program.ts";
@@ -18,8 +18,8 @@ function textsIn(isWanted: (path: string) => boolean): Set<string> {
   return texts;
 }
 
-/** Code that acts on configs: src/config reads them, and acts only on variables; the simulator only sets them. */
-const mayAct = (path: string) => /^src\/(?!config\/(?!file_variables)|simulation\/)/.test(path);
+/** Code that acts on configs: src/config reads them, and acts only on variables. */
+const mayAct = (path: string) => /^src\/(?!config\/(?!sources\/file_variables))/.test(path);
 
 /** Tests that see what a config does. Those of the table and of reading configs name them for other reasons. */
 const maySeeEffects = (path: string) =>

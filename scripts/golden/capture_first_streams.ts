@@ -16,7 +16,7 @@ import {
   resultsOf,
 } from "../../tests/harness/first_streams.ts";
 import { createStreamTopics } from "../../tests/harness/stream_world.ts";
-import { startBroker } from "../start_broker.ts";
+import { startBroker } from "../testing/start_broker.ts";
 import { run } from "./java.ts";
 
 /** Far longer than the program needs for a round, in milliseconds. */

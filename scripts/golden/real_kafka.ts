@@ -1,6 +1,6 @@
 // Formats and runs a real Apache Kafka broker (KRaft, both roles) in a scratch directory.
 
-import { freePort, untilListening } from "../free_ports.ts";
+import { freePort, untilListening } from "../testing/free_ports.ts";
 import { type JavaTools, runMain } from "./java.ts";
 import type { RecordingProxy } from "./proxy.ts";
 

@@ -229,7 +229,7 @@ const groups: Readonly<Record<string, readonly Alert[]>> = {
 
 /** The rules as Prometheus reads them. Strings of JSON are strings of YAML. */
 export function alertRules(): string {
-  const out = ["# Generated from scripts/monitoring/alerts.ts by scripts/generate_docs.ts.", "groups:"];
+  const out = ["# Generated from scripts/monitoring/alerts.ts by scripts/generate/docs.ts.", "groups:"];
   for (const [name, alerts] of Object.entries(groups)) {
     out.push(`  - name: ${name}`, "    rules:");
     for (const alert of alerts) {

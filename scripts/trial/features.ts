@@ -5,7 +5,7 @@
 
 import assert from "node:assert/strict";
 import { pathToFileURL } from "node:url";
-import { fetchDirect } from "../../src/platform/adapters/http_client.ts";
+import { fetchDirect } from "../../src/platform/adapters/http/http_client.ts";
 import { eventually, type Session } from "./session.ts";
 
 /** A broker without TLS that most features share. It has a folder as its store, and runs deployed programs. */

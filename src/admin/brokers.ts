@@ -1,8 +1,8 @@
 /** The operation that drains a broker. */
 
-import { type BalanceFacts, balanceFacts } from "../client/admin/balance_input.ts";
+import { type BalanceFacts, balanceFacts } from "../client/admin/moves/balance_input.ts";
 import { cordonBroker } from "../client/admin/brokers.ts";
-import { alterReassignments } from "../client/admin/reassignments.ts";
+import { alterReassignments } from "../client/admin/moves/reassignments.ts";
 import { mustSucceed } from "../client/errors.ts";
 import { type BalancePartition, type PartitionMove, planDrain } from "../placement/balance_plan.ts";
 import { ClusterRight, TopicRight } from "../security/acl/rights.ts";

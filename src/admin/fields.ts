@@ -1,7 +1,7 @@
 /** Input and output fields that several operations share. */
 
-import { type Long, parseLong } from "../core/long.ts";
-import { MOMENT_PATTERN, parseMoment } from "../core/moment.ts";
+import { type Long, parseLong } from "../core/bytes/long.ts";
+import { MOMENT_PATTERN, parseMoment } from "../core/text/moment.ts";
 import type { ConfigChange } from "../client/admin/configs.ts";
 import type { Position } from "../client/consumer/positions.ts";
 import { NO_TIMESTAMP } from "../records/batch.ts";

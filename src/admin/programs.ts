@@ -3,7 +3,7 @@
 import type { Cluster } from "../client/cluster.ts";
 import { fetchOnce } from "../client/consumer/fetch_once.ts";
 import { EARLIEST, findOffsets } from "../client/offsets.ts";
-import { textOf } from "../core/bytes.ts";
+import { textOf } from "../core/bytes/bytes.ts";
 import { PROGRAM_LOGS_TOPIC, PROGRAMS_TOPIC } from "../protocol/records/stream_programs.ts";
 import { ClusterRight, TopicRight } from "../security/acl/rights.ts";
 import { pause, type Program, type ProgramRecord, removal } from "../stream/deploy/programs.ts";

@@ -10,8 +10,8 @@
  */
 
 import { UsageError } from "../core/errors.ts";
-import { isFields, longOf, plainNumber, printExact } from "../core/exact_json.ts";
-import { type Long, MAX_LONG, MIN_LONG, parseLong } from "../core/long.ts";
+import { isFields, longOf, plainNumber, printExact } from "../core/text/exact_json.ts";
+import { type Long, MAX_LONG, MIN_LONG, parseLong } from "../core/bytes/long.ts";
 
 /** A JSON Schema, as far as it is used here. */
 export type JsonSchema = { readonly [keyword: string | symbol]: unknown };

@@ -10,8 +10,8 @@ import { ErrorCode } from "../protocol/error_codes.ts";
 import { createTopics, type CreateTopicsRequest } from "../protocol/messages/19_create_topics.ts";
 import type { Decoded } from "../protocol/schema.ts";
 import type { BrokerContext } from "./context.ts";
-import type { MetadataCache } from "./metadata_cache.ts";
-import { within } from "../platform/within.ts";
+import type { MetadataCache } from "./metadata/metadata_cache.ts";
+import { within } from "../platform/time/within.ts";
 
 export interface TopicToCreate {
   readonly name: string;

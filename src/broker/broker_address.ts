@@ -2,8 +2,8 @@
 
 import type { NodeId } from "../core/ids.ts";
 import type { BrokerImage } from "../metadata/image.ts";
-import type { Address } from "../platform/network.ts";
-import type { RequestContext } from "../server/registry.ts";
+import type { Address } from "../platform/network/network.ts";
+import type { RequestContext } from "../server/handlers.ts";
 import type { BrokerContext } from "./context.ts";
 
 /** Where the other brokers reach a broker: on `inter.broker.listener.name`, by default on its first listener. */

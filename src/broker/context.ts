@@ -3,25 +3,25 @@
 import type { BrokerConfig } from "../config/broker_config.ts";
 import type { Logger } from "../core/logger.ts";
 import type { NodeId } from "../core/ids.ts";
-import type { Address } from "../platform/network.ts";
+import type { Address } from "../platform/network/network.ts";
 import type { Platform } from "../platform/platform.ts";
-import type { ClientQuotas } from "../server/client_quotas.ts";
-import type { Access } from "../server/access.ts";
+import type { ClientQuotas } from "../server/limits/client_quotas.ts";
+import type { Access } from "../server/access/access.ts";
 import type { AutoTopics } from "./auto_topics.ts";
-import type { ControllerChannel } from "./controller_channel.ts";
-import type { DiskGuard } from "./disk_guard.ts";
+import type { ControllerChannel } from "./controller_link/controller_channel.ts";
+import type { DiskGuard } from "./disks/disk_guard.ts";
 import type { FetchSessions } from "./fetch/session.ts";
 import type { GroupCoordinator } from "./groups/group_coordinator.ts";
-import type { LogMoves } from "./log_moves.ts";
+import type { LogMoves } from "./disks/log_moves.ts";
 import type { PartitionRates } from "./metrics/partition_rates.ts";
-import type { MetadataCache } from "./metadata_cache.ts";
+import type { MetadataCache } from "./metadata/metadata_cache.ts";
 import type { ProducerIds } from "./producer_ids.ts";
 import type { DamagedReplicas } from "./repair/damaged_replicas.ts";
-import type { ReplicaManager } from "./replica_manager.ts";
+import type { ReplicaManager } from "./replica/replica_manager.ts";
 import type { RegisteredSchemas } from "../schemas/registered.ts";
-import type { SchemaChecks } from "./schema_checks.ts";
+import type { SchemaChecks } from "./produce/schema_checks.ts";
 import type { Shares } from "./shares/shares.ts";
-import type { TopicDescriptions } from "./topic_descriptions.ts";
+import type { TopicDescriptions } from "./metadata/topic_descriptions.ts";
 import type { TransactionCoordinator } from "./transactions/transaction_coordinator.ts";
 
 export interface BrokerContext {

@@ -5,7 +5,7 @@
 
 import type { NodeId, Uuid } from "../core/ids.ts";
 import { ErrorCode } from "../protocol/error_codes.ts";
-import type { RequestContext } from "../server/registry.ts";
+import type { RequestContext } from "../server/handlers.ts";
 import type { BrokerContext } from "./context.ts";
 import { brokerAddress } from "./broker_address.ts";
 

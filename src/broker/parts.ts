@@ -2,8 +2,8 @@
 
 import type { MetadataChange } from "../metadata/change.ts";
 import type { MetadataImage } from "../metadata/image.ts";
-import type { Partition } from "./partition.ts";
-import type { ReplicaEvents } from "./replica_manager.ts";
+import type { Partition } from "./replica/partition.ts";
+import type { ReplicaEvents } from "./replica/replica_manager.ts";
 
 /** A part handles the events that concern it. */
 export interface Part extends Partial<ReplicaEvents> {

@@ -1,9 +1,9 @@
 /** Connects a broker to the others: one connection to each, opened when it is first needed. */
 
-import { ClientConnection, type ClientConnectionOptions } from "../client/connection.ts";
+import { ClientConnection, type ClientConnectionOptions } from "../client/connection/connection.ts";
 import type { NodeId } from "../core/ids.ts";
-import { isSameAddress } from "../platform/address.ts";
-import { type Address, NetworkError } from "../platform/network.ts";
+import { isSameAddress } from "../platform/network/address.ts";
+import { type Address, NetworkError } from "../platform/network/network.ts";
 import type { Api, Decoded, Encodable } from "../protocol/schema.ts";
 
 export interface PeersParts {

@@ -3,7 +3,7 @@
 import { assert } from "../core/assert.ts";
 import { ErrorCode } from "../protocol/error_codes.ts";
 import { allocateProducerIds } from "../protocol/messages/67_allocate_producer_ids.ts";
-import type { ControllerChannel } from "./controller_channel.ts";
+import type { ControllerChannel } from "./controller_link/controller_channel.ts";
 
 export class ProducerIds {
   readonly #channel: ControllerChannel;

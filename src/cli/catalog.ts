@@ -196,12 +196,12 @@ export const catalog: Group = {
       command(
         "recover",
         "Recover a cluster that has lost most of its controllers",
-        () => import("./cluster/recover.ts"),
+        () => import("./cluster/offline/recover.ts"),
       ),
       command(
         "handover",
         "Prepare a stopped node with remote storage for Apache Kafka",
-        () => import("./cluster/handover.ts"),
+        () => import("./cluster/offline/handover.ts"),
       ),
       command(
         "balance",
@@ -255,15 +255,19 @@ export const catalog: Group = {
       command(
         "deploy",
         "Deploy a program to the brokers of a cluster",
-        () => import("./stream/deploy_command.ts"),
+        () => import("./stream/deployed/deploy_command.ts"),
       ),
       command("query", "Query a state store of a running program", () => import("./stream/query.ts")),
       command("reset", "Delete the state of an application", () => import("./stream/reset.ts")),
-      command("list", "List the deployed programs and their status", () => import("./stream/list.ts")),
-      command("logs", "Print the logs of a deployed program", () => import("./stream/logs.ts")),
-      command("pause", "Pause a deployed program", () => import("./stream/change.ts")),
-      command("resume", "Resume a paused program", () => import("./stream/change.ts")),
-      command("remove", "Stop and remove a deployed program", () => import("./stream/change.ts")),
+      command(
+        "list",
+        "List the deployed programs and their status",
+        () => import("./stream/deployed/list.ts"),
+      ),
+      command("logs", "Print the logs of a deployed program", () => import("./stream/deployed/logs.ts")),
+      command("pause", "Pause a deployed program", () => import("./stream/deployed/change.ts")),
+      command("resume", "Resume a paused program", () => import("./stream/deployed/change.ts")),
+      command("remove", "Stop and remove a deployed program", () => import("./stream/deployed/change.ts")),
     ]),
     command(
       "dashboard",
@@ -273,14 +277,14 @@ export const catalog: Group = {
     command("bench", "Measure the throughput and latency of a cluster", () => import("./bench/command.ts")),
     command("doctor", "Check a cluster for common problems", () => import("./doctor/command.ts")),
     group("context", "Save cluster connections and switch between them", [
-      command("list", "List the saved contexts", () => import("./context_command.ts")),
+      command("list", "List the saved contexts", () => import("./contexts/context_command.ts")),
       command(
         "set",
         "Save a cluster connection as a context, and use it",
-        () => import("./context_command.ts"),
+        () => import("./contexts/context_command.ts"),
       ),
-      command("use", "Switch to another context", () => import("./context_command.ts")),
-      command("remove", "Remove a context", () => import("./context_command.ts")),
+      command("use", "Switch to another context", () => import("./contexts/context_command.ts")),
+      command("remove", "Remove a context", () => import("./contexts/context_command.ts")),
     ]),
     command(
       "demo",

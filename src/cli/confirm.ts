@@ -3,8 +3,8 @@
 import { UsageError } from "../core/errors.ts";
 import { type CliContext, say } from "./context.ts";
 import { CommandError } from "./exit.ts";
-import { message, toggle } from "./options.ts";
-import { readLine } from "./password.ts";
+import { message, toggle } from "./shared/values/options.ts";
+import { readLine } from "./shared/connection/password.ts";
 
 export const yesFlag = toggle(["-y", "--yes"], message`Delete without asking.`);
 

@@ -1,9 +1,9 @@
 /** The environment of a command, injected so that tests run commands without a process. */
 
-import { encodeUtf8 } from "../core/utf8.ts";
+import { encodeUtf8 } from "../core/bytes/utf8.ts";
 import type { Platform } from "../platform/platform.ts";
 import type { OutputStream, Process } from "../platform/process.ts";
-import { visible, visibleLines } from "../core/visible.ts";
+import { visible, visibleLines } from "../core/text/visible.ts";
 
 export interface CliContext {
   readonly process: Process;

@@ -1,9 +1,9 @@
 /** The one place where what went wrong becomes a line for the person and an exit code for the script. */
 
 import { DecodeError, messageOf, UsageError } from "../core/errors.ts";
-import { visible } from "../core/visible.ts";
+import { visible } from "../core/text/visible.ts";
 import { DiskError } from "../platform/disk.ts";
-import { NetworkError } from "../platform/network.ts";
+import { NetworkError } from "../platform/network/network.ts";
 import { BrokenPipeError } from "../platform/process.ts";
 import { ErrorCode } from "../protocol/error_codes.ts";
 import { type CliContext, ExitCode, say } from "./context.ts";

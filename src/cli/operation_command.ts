@@ -5,12 +5,12 @@ import type { Parser } from "@optique/core/parser";
 import { type AnyOperation, pathFields } from "../admin/operation.ts";
 import { InvalidValue, isOptional, type Schema, type Shape } from "../admin/schema.ts";
 import { UsageError } from "../core/errors.ts";
-import { printExact } from "../core/exact_json.ts";
+import { printExact } from "../core/text/exact_json.ts";
 import { type Command, defineCommand } from "./command.ts";
-import { connectionFlags, resultFlags, withCluster } from "./connect.ts";
+import { connectionFlags, resultFlags, withCluster } from "./shared/connection/connect.ts";
 import type { CliContext } from "./context.ts";
-import { argument, message, multiple, option, optional, toggle, valueOf } from "./options.ts";
-import { type Cell, printJson, printResult } from "./output.ts";
+import { argument, message, multiple, option, optional, toggle, valueOf } from "./shared/values/options.ts";
+import { type Cell, printJson, printResult } from "./shared/terminal/output.ts";
 
 type Row = Readonly<Record<string, unknown>>;
 

@@ -5,18 +5,18 @@
 
 import { messageOf } from "../core/errors.ts";
 import type { Logger } from "../core/logger.ts";
-import { RecentMap } from "../core/recent_map.ts";
-import { type Address, type Network, NetworkError } from "../platform/network.ts";
+import { RecentMap } from "../core/collections/recent_map.ts";
+import { type Address, type Network, NetworkError } from "../platform/network/network.ts";
 import type { Clock, Random, Timers } from "../platform/platform.ts";
 import { ErrorCode } from "../protocol/error_codes.ts";
 import { metadata, type MetadataResponse } from "../protocol/messages/03_metadata.ts";
 import type { Api, Decoded, Encodable } from "../protocol/schema.ts";
 import type { ClientLogin } from "../security/sasl/client_login.ts";
-import { Retries } from "../platform/retries.ts";
-import type { ClientConnection, SendOptions } from "./connection.ts";
-import { Connections } from "./connections.ts";
+import { Retries } from "../platform/time/retries.ts";
+import type { ClientConnection, SendOptions } from "./connection/connection.ts";
+import { Connections } from "./connection/connections.ts";
 import { BrokerError, isConnectionError, UnreachableError } from "./errors.ts";
-import { firstOpen } from "./first_open.ts";
+import { firstOpen } from "./connection/first_open.ts";
 
 /** The known brokers of an earlier client. */
 export interface MetBrokers {

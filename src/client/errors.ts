@@ -1,7 +1,7 @@
 /** The errors that a client throws. */
 
 import { DecodeError } from "../core/errors.ts";
-import { type Address, NetworkError } from "../platform/network.ts";
+import { type Address, NetworkError } from "../platform/network/network.ts";
 import { ErrorCode, errorInfo } from "../protocol/error_codes.ts";
 import { meaningOf } from "./refusals.ts";
 

@@ -1,9 +1,9 @@
 /** Sends requests to the leaders of partitions, and repeats them when the leaders have changed. */
 
-import { addTo, compareTexts } from "../core/lists.ts";
+import { addTo, compareTexts } from "../core/collections/lists.ts";
 import { messageOf } from "../core/errors.ts";
 import { ErrorCode } from "../protocol/error_codes.ts";
-import { Retries } from "../platform/retries.ts";
+import { Retries } from "../platform/time/retries.ts";
 import type { Cluster } from "./cluster.ts";
 import { BrokerError, isConnectionError, UnreachableError } from "./errors.ts";
 

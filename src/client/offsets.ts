@@ -1,7 +1,7 @@
 /** Looks up the offsets of partitions: their ends, and the first record from a time on (ListOffsets). */
 
-import type { Long } from "../core/long.ts";
-import { Retries } from "../platform/retries.ts";
+import type { Long } from "../core/bytes/long.ts";
+import { Retries } from "../platform/time/retries.ts";
 import { ErrorCode, errorInfo } from "../protocol/error_codes.ts";
 import { listOffsets } from "../protocol/messages/02_list_offsets.ts";
 import type { Cluster } from "./cluster.ts";

@@ -3,8 +3,8 @@
  * follow. So instances need no port, and the permissions of that topic decide who may ask.
  */
 
-import { encodeUtf8, textOf } from "../core/bytes.ts";
-import { uuidFromRandom } from "../core/uuid.ts";
+import { encodeUtf8, textOf } from "../core/bytes/bytes.ts";
+import { uuidFromRandom } from "../core/bytes/uuid.ts";
 import type { Cluster } from "./cluster.ts";
 import { fetchOnce } from "./consumer/fetch_once.ts";
 import type { FetchedRecords } from "./consumer/fetched.ts";

@@ -6,7 +6,7 @@
 
 import { assert } from "../core/assert.ts";
 import type { ConfigValue, Definition } from "./definition.ts";
-import { baseName } from "./listener_prefix.ts";
+import { baseName } from "./listeners/listener_prefix.ts";
 import {
   type BrokerConfigName,
   brokerTable,

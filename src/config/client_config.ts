@@ -2,7 +2,7 @@
 
 import { UsageError } from "../core/errors.ts";
 import { choice, type Definition, list, secret, text, type ValueOf } from "./definition.ts";
-import { SECURITY_PROTOCOLS } from "./rules.ts";
+import { SECURITY_PROTOCOLS } from "./changes/rules.ts";
 import { nearest } from "./suggest.ts";
 import { definitionIn, type Table } from "./table.ts";
 import { saslConfigs as ofLogins } from "./table/sasl.ts";

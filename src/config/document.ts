@@ -55,7 +55,7 @@ function section(title: string, entries: readonly Entry[]): string[] {
 }
 
 const HEAD = `<!-- deno-fmt-ignore-file -->
-<!-- Generated from src/config/table by scripts/generate_docs.ts. -->
+<!-- Generated from src/config/table by scripts/generate/docs.ts. -->
 
 # Configs
 

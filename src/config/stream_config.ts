@@ -2,7 +2,7 @@
 
 import { UsageError } from "../core/errors.ts";
 import { choice, type Definition, int, long, text, type ValueOf } from "./definition.ts";
-import { parseHumanValue } from "./human_values.ts";
+import { parseHumanValue } from "./sources/human_values.ts";
 
 const POSITIVE = { min: 1 };
 const NOT_NEGATIVE = { min: 0 };

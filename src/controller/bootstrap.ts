@@ -5,7 +5,7 @@ import { ConfigResourceType } from "../metadata/image.ts";
 import { decodeMetadataRecord, type MetadataRecordDraft } from "../metadata/record_codec.ts";
 import type { BrokerConfig } from "../config/broker_config.ts";
 import type { Disk } from "../platform/disk.ts";
-import { decodeSnapshot } from "../quorum/snapshot_files.ts";
+import { decodeSnapshot } from "../quorum/snapshots/snapshot_files.ts";
 
 /** Written by Kafka's format step into the directory of the metadata log. */
 const BOOTSTRAP_CHECKPOINT = "bootstrap.checkpoint";

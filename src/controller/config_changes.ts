@@ -11,8 +11,8 @@ import {
   validateClientMetricsSettings,
   validateGroupSettings,
   validateTopicSettings,
-} from "../config/alter.ts";
-import { fitsString, MAX_STRING_BYTES } from "../core/bytes.ts";
+} from "../config/changes/alter.ts";
+import { fitsString, MAX_STRING_BYTES } from "../core/bytes/bytes.ts";
 import type { NodeId } from "../core/ids.ts";
 import { topicNameProblem } from "../core/topic_names.ts";
 import {
@@ -26,9 +26,9 @@ import {
 } from "../metadata/image.ts";
 import type { MetadataRecordDraft } from "../metadata/record_codec.ts";
 import { ErrorCode } from "../protocol/error_codes.ts";
-import { configsError } from "../server/config_access.ts";
-import type { RequestContext } from "../server/registry.ts";
-import type { ClusterView } from "./cluster_view.ts";
+import { configsError } from "../server/access/config_access.ts";
+import type { RequestContext } from "../server/handlers.ts";
+import type { ClusterView } from "./partitions/cluster_view.ts";
 import type { ControllerContext, PlanPoint } from "./context.ts";
 import { errorOf, isRefusal, type Refusal, refuse } from "./outcome.ts";
 

@@ -5,10 +5,10 @@
  */
 
 import type { NodeId, Uuid } from "../core/ids.ts";
-import { uuidFromRandom } from "../core/uuid.ts";
+import { uuidFromRandom } from "../core/bytes/uuid.ts";
 import { METADATA_VERSION } from "../metadata/features.ts";
 import type { MetadataImage } from "../metadata/image.ts";
-import type { Handler } from "../server/registry.ts";
+import type { Handler } from "../server/handlers.ts";
 import { bootstrapRecords } from "./bootstrap.ts";
 import { firstUserRecords, tellLateUsers } from "./first_users.ts";
 import { ControllerContext, NOTHING } from "./context.ts";
@@ -17,13 +17,13 @@ import { controllerHandlers } from "./handlers/index.ts";
 import { type Leadership, MetadataQuorum } from "../quorum/metadata_quorum.ts";
 import type { QuorumOptions } from "../quorum/options.ts";
 import { Upkeep } from "./upkeep/upkeep.ts";
-import { SessionWatch } from "./session_watch.ts";
-import { VanishedBrokers } from "./vanished_brokers.ts";
+import { SessionWatch } from "./brokers/session_watch.ts";
+import { VanishedBrokers } from "./brokers/vanished_brokers.ts";
 
 const DEFAULT_SHUTDOWN_MS = 5000;
 
 export class Controller {
-  /** The entries of the registry of the controller listener, without ApiVersions. */
+  /** The entries of the handler table of the controller listener, without ApiVersions. */
   readonly handlers: readonly Handler[];
   readonly #options: QuorumOptions;
   readonly #quorum: MetadataQuorum;

@@ -1,12 +1,12 @@
 /** Registers this controller's endpoints and features in the metadata log (KIP-919). */
 
-import { SECURITY_PROTOCOLS } from "../config/rules.ts";
-import { securityProtocolOf } from "../config/security_protocol.ts";
+import { SECURITY_PROTOCOLS } from "../config/changes/rules.ts";
+import { securityProtocolOf } from "../config/listeners/security_protocol.ts";
 import { messageOf } from "../core/errors.ts";
 import type { Uuid } from "../core/ids.ts";
 import { MetadataVersion, SUPPORTED_FEATURES } from "../metadata/features.ts";
 import { metadataVersionOf } from "../metadata/image.ts";
-import { featureRanges } from "../metadata/image_snapshot.ts";
+import { featureRanges } from "../metadata/replay/image_snapshot.ts";
 import { ErrorCode } from "../protocol/error_codes.ts";
 import { controllerRegistration } from "../protocol/messages/70_controller_registration.ts";
 import type { ControllerContext } from "./context.ts";

@@ -4,7 +4,7 @@ import type { DelegationTokenRecord } from "../metadata/records.ts";
 import { ErrorCode } from "../protocol/error_codes.ts";
 import { mayHaveTokens, tokenHmac } from "../security/delegation_tokens.ts";
 import { type Principal, principalText } from "../security/principal.ts";
-import { isSameKey } from "../security/sasl/scram_keys.ts";
+import { isSameKey } from "../security/sasl/scram/scram_keys.ts";
 import type { ControllerContext } from "./context.ts";
 import { isRefusal, type Refusal, refuse } from "./outcome.ts";
 

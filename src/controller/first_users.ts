@@ -6,7 +6,7 @@
 import type { BrokerConfig } from "../config/broker_config.ts";
 import { UsageError } from "../core/errors.ts";
 import type { Logger } from "../core/logger.ts";
-import { savedText } from "../core/text_file.ts";
+import { savedText } from "../core/text/text_file.ts";
 import type { MetadataImage } from "../metadata/image.ts";
 import type { MetadataRecordDraft } from "../metadata/record_codec.ts";
 import type { Platform } from "../platform/platform.ts";
@@ -20,8 +20,8 @@ import {
   SCRAM_MECHANISMS,
   type ScramMechanism,
   scramMechanism,
-} from "../security/sasl/scram_keys.ts";
-import { fromBase64 } from "../security/sasl/scram_messages.ts";
+} from "../security/sasl/scram/scram_keys.ts";
+import { fromBase64 } from "../security/sasl/scram/scram_messages.ts";
 
 /** A user's credential for one mechanism, as configured. */
 export interface FirstUser {

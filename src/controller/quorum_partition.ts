@@ -5,7 +5,7 @@ import { ErrorCode } from "../protocol/error_codes.ts";
 import type { LeaderInfo } from "../raft/messages.ts";
 import type { ReplicaKey } from "../raft/types.ts";
 import type { ControllerContext } from "./context.ts";
-import { METADATA_TOPIC } from "../quorum/metadata_log.ts";
+import { METADATA_TOPIC } from "../quorum/files/metadata_log.ts";
 
 /** The error when a request is for another cluster; null when it is for this one or names none. */
 export function clusterProblem({ meta }: ControllerContext, clusterId: string | null): number | null {

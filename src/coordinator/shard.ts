@@ -3,7 +3,7 @@
  * events and a time, and returns responses, records to append and the next deadline.
  */
 
-import type { Long } from "../core/long.ts";
+import type { Long } from "../core/bytes/long.ts";
 
 /** The two clocks a step needs. Timeouts run on the first; the second stamps records and expires them. */
 export interface Moment {

@@ -5,7 +5,7 @@
  * A term is 12 hexadecimal digits: 5 for its number, and 7 random ones.
  */
 
-import { toHex } from "./hex.ts";
+import { toHex } from "./bytes/hex.ts";
 
 /** The term of a cluster whose controller begins none. Every history has it. */
 export const NO_TERM = "000000000000";

@@ -3,7 +3,7 @@
  * metadata, over connections that are already secured. They are never stored.
  */
 
-import { isSameList } from "../core/lists.ts";
+import { isSameList } from "../core/collections/lists.ts";
 
 export const KEY_BYTES = 32;
 const MAX_KEYS = 3;

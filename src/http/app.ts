@@ -1,7 +1,7 @@
 /** Puts the routes of the HTTP server together. Each part registers its own. */
 
 import { Hono } from "hono";
-import type { Address } from "../platform/network.ts";
+import type { Address } from "../platform/network/network.ts";
 import type { HttpContext } from "./context.ts";
 import { registerDashboard } from "./dashboard/index.ts";
 import { registerHealth } from "./health/routes.ts";

@@ -10,7 +10,7 @@ import type { Registry } from "../registry/registry.ts";
 import type { SchemaFinder } from "../registry/schema_finder.ts";
 import type { DemoControl } from "./demo.ts";
 import type { HealthSource } from "./health/source.ts";
-import type { LiveSnapshot } from "./live.ts";
+import type { LiveSnapshot } from "./live/live.ts";
 import type { HttpLoad } from "./load.ts";
 import type { MetricsSource } from "../metrics/samples.ts";
 

@@ -1,10 +1,10 @@
 /** Answers in JSON, with a line break at the end for terminals. */
 
 import { Buffer } from "node:buffer";
-import { toBase64 } from "../core/base64.ts";
-import { printExact, WrittenJson } from "../core/exact_json.ts";
-import { encodeUtf8 } from "../core/utf8.ts";
-import type { PlainSteps } from "../core/steps.ts";
+import { toBase64 } from "../core/bytes/base64.ts";
+import { printExact, WrittenJson } from "../core/text/exact_json.ts";
+import { encodeUtf8 } from "../core/bytes/utf8.ts";
+import type { PlainSteps } from "../core/work/steps.ts";
 
 /** Lists are split into steps to this depth: an answer has topics, and these have partitions. */
 const LEVELS = 4;

@@ -1,12 +1,12 @@
 /** Where the HTTP server listens. */
 
 import type { BrokerConfig } from "../config/broker_config.ts";
-import { listenerSetting } from "../config/listener_settings.ts";
+import { listenerSetting } from "../config/listeners/listener_settings.ts";
 import { UsageError } from "../core/errors.ts";
 import type { Logger } from "../core/logger.ts";
 import type { Http, HttpHandler, HttpServer, HttpTls } from "../platform/http.ts";
-import { isLoopback } from "../platform/address.ts";
-import { type Address, NetworkError } from "../platform/network.ts";
+import { isLoopback } from "../platform/network/address.ts";
+import { type Address, NetworkError } from "../platform/network/network.ts";
 
 /** Parses `http.listen`; null when the server is disabled. Throws `UsageError`. */
 export function httpAddress(config: BrokerConfig): Address | null {

@@ -20,7 +20,7 @@ const parts: readonly (() => Promise<unknown>)[] = [
   () => import("../admin/operations.ts"),
   () => import("./rest/groups/member_routes.ts"),
   () => import("./rest/records/browse.ts"),
-  () => import("./rest/records/produce.ts"),
+  () => import("./rest/records/write/produce.ts"),
   () => import("./rest/records/stream.ts"),
   () => import("./rest/index.ts"),
   () => import("./registry/index.ts"),

@@ -1,6 +1,6 @@
 /** Where a follower must truncate its log when it diverges from the leader's (KIP-101, KIP-279, KIP-595). */
 
-import type { EpochEnd, KnownEpochs } from "./leader_epoch_cache.ts";
+import type { EpochEnd, KnownEpochs } from "./files/leader_epoch_cache.ts";
 
 /**
  * The offset behind which nothing of the follower's log stays. The leader names the largest epoch that it knows, at

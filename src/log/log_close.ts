@@ -1,10 +1,15 @@
 /** Closes a log so that it opens without reading its batches. */
 
 import { DiskError } from "../platform/disk.ts";
-import { LEADER_EPOCH_CHECKPOINT, offsetPath, PARTITION_METADATA, SNAPSHOT_SUFFIX } from "./file_names.ts";
+import {
+  LEADER_EPOCH_CHECKPOINT,
+  offsetPath,
+  PARTITION_METADATA,
+  SNAPSHOT_SUFFIX,
+} from "./files/file_names.ts";
 import type { LogParts } from "./log_parts.ts";
 import type { PartitionLog } from "./partition_log.ts";
-import { join } from "./paths.ts";
+import { join } from "./files/paths.ts";
 
 /** Flushes everything and writes the indexes, the producer snapshot and the epochs. False when the disk failed. */
 export async function closeCleanly(log: PartitionLog, parts: LogParts): Promise<boolean> {

@@ -2,9 +2,9 @@
 
 import type { Disk } from "../platform/disk.ts";
 import type { Clock, Platform, Random, Timers } from "../platform/platform.ts";
-import { DiskLatency } from "./disk_latency.ts";
+import { DiskLatency } from "./files/disk_latency.ts";
 import { TailCache } from "./read/tail_cache.ts";
-import { SegmentPool } from "./segment_pool.ts";
+import { SegmentPool } from "./segments/segment_pool.ts";
 
 /** An event for the operator's log. `message` is one line. */
 export type LogEvent =

@@ -3,14 +3,18 @@
  * manager's.
  */
 
-import { encodeUtf8 } from "../core/bytes.ts";
+import { encodeUtf8 } from "../core/bytes/bytes.ts";
 import { messageOf } from "../core/errors.ts";
-import { SharedRuns } from "../core/shared_runs.ts";
-import { type Loop, runSteps } from "../core/runner.ts";
-import { mapSteps, type PlainSteps } from "../core/steps.ts";
+import { SharedRuns } from "../core/work/shared_runs.ts";
+import { type Loop, runSteps } from "../core/work/runner.ts";
+import { mapSteps, type PlainSteps } from "../core/work/steps.ts";
 import { type Disk, DiskError } from "../platform/disk.ts";
 import type { Platform } from "../platform/platform.ts";
-import { type OffsetsByPartition, readOffsetCheckpoint, writeOffsetCheckpoint } from "./checkpoint_file.ts";
+import {
+  type OffsetsByPartition,
+  readOffsetCheckpoint,
+  writeOffsetCheckpoint,
+} from "./files/checkpoint_file.ts";
 import {
   CLEAN_SHUTDOWN_MARKER,
   CLEANER_CHECKPOINT,
@@ -19,11 +23,11 @@ import {
   NAMESAKE_MARKER,
   RECOVERY_POINT_CHECKPOINT,
   RUNNING_MARKER,
-} from "./file_names.ts";
-import { DiskLatency } from "./disk_latency.ts";
+} from "./files/file_names.ts";
+import { DiskLatency } from "./files/disk_latency.ts";
 import type { LogEvent } from "./log_context.ts";
 import type { PartitionLog } from "./partition_log.ts";
-import { join } from "./paths.ts";
+import { join } from "./files/paths.ts";
 
 /** The offsets of a log in the checkpoint files. */
 export type SavedOffsets = Pick<

@@ -5,11 +5,11 @@
  */
 
 import { DiskError } from "../platform/disk.ts";
-import type { LeaderEpochCache } from "./leader_epoch_cache.ts";
+import type { LeaderEpochCache } from "./files/leader_epoch_cache.ts";
 import type { LogContext } from "./log_context.ts";
-import { LEADER_EPOCH_CHECKPOINT, offsetPath, SNAPSHOT_SUFFIX } from "./file_names.ts";
-import { join, parentOf } from "./paths.ts";
-import { isAboutRemoved, type Segment } from "./segment.ts";
+import { LEADER_EPOCH_CHECKPOINT, offsetPath, SNAPSHOT_SUFFIX } from "./files/file_names.ts";
+import { join, parentOf } from "./files/paths.ts";
+import { isAboutRemoved, type Segment } from "./segments/segment.ts";
 
 /** How long a flusher rests that lacks disk space or open files, in milliseconds. */
 const RETRY_MS = 1_000;

@@ -1,16 +1,16 @@
 /** Cuts a log at its end, which a follower does where its log differs from its leader's (KIP-101). */
 
 import { assert } from "../core/assert.ts";
-import { runSteps } from "../core/runner.ts";
-import { type Steps, waitFor } from "../core/steps.ts";
+import { runSteps } from "../core/work/runner.ts";
+import { type Steps, waitFor } from "../core/work/steps.ts";
 import { DiskError } from "../platform/disk.ts";
 import { rebuildState } from "./damage/state_rebuild.ts";
-import { LEADER_EPOCH_CHECKPOINT, offsetPath, SNAPSHOT_SUFFIX } from "./file_names.ts";
+import { LEADER_EPOCH_CHECKPOINT, offsetPath, SNAPSHOT_SUFFIX } from "./files/file_names.ts";
 import type { LogHooks, LogParts } from "./log_parts.ts";
 import type { PartitionLog } from "./partition_log.ts";
-import { join } from "./paths.ts";
+import { join } from "./files/paths.ts";
 import { rebuildProducers, removeSnapshots, snapshotsIn } from "./recovery/producer_replay.ts";
-import type { Segment } from "./segment.ts";
+import type { Segment } from "./segments/segment.ts";
 import { resumeSegment } from "./recovery/segment_rebuild.ts";
 import { scanBatches } from "./recovery/segment_scan.ts";
 

@@ -21,33 +21,33 @@
 
 import { assert } from "../core/assert.ts";
 import type { Uuid } from "../core/ids.ts";
-import { LimitedRuns } from "../core/limited_runs.ts";
-import type { Long } from "../core/long.ts";
-import { runSteps } from "../core/runner.ts";
-import type { Steps } from "../core/steps.ts";
+import { LimitedRuns } from "../core/work/limited_runs.ts";
+import type { Long } from "../core/bytes/long.ts";
+import { runSteps } from "../core/work/runner.ts";
+import type { Steps } from "../core/work/steps.ts";
 import type { DiskError } from "../platform/disk.ts";
-import type { AppendOptions, AppendResult } from "./append_result.ts";
+import type { AppendOptions, AppendResult } from "./append/append_result.ts";
 import { type LogIntegrity, type OffsetRange, rangeText } from "./damage/integrity.ts";
 import { Inventory } from "./damage/inventory.ts";
-import { PARTITION_METADATA } from "./file_names.ts";
-import type { EpochEntry, KnownEpochs } from "./leader_epoch_cache.ts";
-import { LogAppender, refuseFailure } from "./log_appender.ts";
+import { PARTITION_METADATA } from "./files/file_names.ts";
+import type { EpochEntry, KnownEpochs } from "./files/leader_epoch_cache.ts";
+import { LogAppender, refuseFailure } from "./append/log_appender.ts";
 import { closeCleanly } from "./log_close.ts";
 import type { LogConfig } from "./log_config.ts";
 import type { LogContext } from "./log_context.ts";
 import { type FlushState, LogFlusher } from "./log_flusher.ts";
 import { type LoadedLog, type LogHooks, type LogParts, NO_HOOKS } from "./log_parts.ts";
-import type { SegmentList } from "./log_segments.ts";
+import type { SegmentList } from "./segments/log_segments.ts";
 import { LogState } from "./log_state.ts";
 import { LogTruncation } from "./log_truncation.ts";
-import { encodePartitionMetadata } from "./partition_metadata.ts";
-import { baseName, join } from "./paths.ts";
+import { encodePartitionMetadata } from "./files/partition_metadata.ts";
+import { baseName, join } from "./files/paths.ts";
 import type { KnownProducers, VerificationGuard, VerificationOptions } from "./producers/producer_state.ts";
 import { offsetForTimestamp, offsetOfMaxTimestamp, type TimestampSearch } from "./read/list_offsets.ts";
 import type { LogRead, ReadOptions } from "./read/log_read.ts";
 import { readLog } from "./read/log_reader.ts";
 import { LogTail, type RecentRecords } from "./read/tail_cache.ts";
-import type { Segment } from "./segment.ts";
+import type { Segment } from "./segments/segment.ts";
 
 export class PartitionLog {
   readonly context: LogContext;

@@ -1,7 +1,7 @@
 /** The log directory of each replica on its broker, and whether it is usable (KIP-858). */
 
 import type { NodeId, Uuid } from "../core/ids.ts";
-import { ZERO_UUID } from "../core/uuid.ts";
+import { ZERO_UUID } from "../core/bytes/uuid.ts";
 import type { BrokerImage, PartitionImage } from "./image.ts";
 
 /** `DirectoryId.UNASSIGNED`: the broker itself chooses the directory. */

@@ -1,7 +1,7 @@
 /** The types of metadata records (KIP-631), and in which version each is written. */
 
 import { assert } from "../core/assert.ts";
-import { ByteReader } from "../core/bytes.ts";
+import { ByteReader } from "../core/bytes/bytes.ts";
 import { DecodeError } from "../core/errors.ts";
 import { codecOf } from "../protocol/codec.ts";
 import { encodeFramed, readFrame } from "../protocol/framed_record.ts";

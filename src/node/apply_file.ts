@@ -6,7 +6,7 @@ import { BrokerError, isRetriable } from "../client/errors.ts";
 import type { BrokerConfig } from "../config/broker_config.ts";
 import { messageOf } from "../core/errors.ts";
 import type { Logger } from "../core/logger.ts";
-import { Retries } from "../platform/retries.ts";
+import { Retries } from "../platform/time/retries.ts";
 import { ErrorCode } from "../protocol/error_codes.ts";
 import { INVALID_SCHEMA, RegistryError } from "../registry/errors.ts";
 import type { Node } from "./node.ts";

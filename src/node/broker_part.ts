@@ -5,17 +5,17 @@ import type { BrokerConfig } from "../config/broker_config.ts";
 import { UsageError } from "../core/errors.ts";
 import { VERSION } from "../core/version.ts";
 import { LogManager } from "../log/log_manager.ts";
-import { registryWithApiVersions } from "../server/api_versions.ts";
-import type { Registry } from "../server/registry.ts";
+import { handlerTable } from "../server/shared_apis/api_versions.ts";
+import type { HandlerTable } from "../server/handlers.ts";
 import type { Server } from "../server/server.ts";
-import { StoreNote } from "../tier/store_note.ts";
-import type { ClientListeners } from "./client_listeners.ts";
-import type { NodeDirectories, NodeMetas } from "./directories.ts";
-import { logManagerOptions, LogReports, startCleaning } from "./log_options.ts";
+import { StoreNote } from "../tier/store/store_note.ts";
+import type { ClientListeners } from "./listeners/client_listeners.ts";
+import type { NodeDirectories, NodeMetas } from "../data_dir/directories.ts";
+import { logManagerOptions, LogReports, startCleaning } from "../data_dir/log_options.ts";
 import { DRAIN_MS, type NodeContext, supportedFeatures } from "./node_context.ts";
 import type { QuorumPart } from "./quorum_part.ts";
 import type { RemoteStorage } from "./remote_storage.ts";
-import { storeSettings } from "./store_settings.ts";
+import { storeSettings } from "../tier/cluster/store_settings.ts";
 
 /** The place of a broker in its cluster. */
 export interface BrokerPlace {
@@ -43,7 +43,7 @@ async function remoteStorageOf(
   }
   if (options.remoteStorage !== undefined) return options.remoteStorage({ url, note });
   const [{ openStore }, { RemoteStorage }] = await Promise.all([
-    import("../tier/open_store.ts"),
+    import("../tier/store/open_store.ts"),
     import("./remote_storage.ts"),
   ]);
   const isReadOnly = config.get("remote.storage.read.only");
@@ -56,7 +56,7 @@ export class BrokerPart {
   readonly logs: LogManager;
   readonly server: Server;
   /** The APIs of its listeners. */
-  readonly registry: Registry;
+  readonly apis: HandlerTable;
   readonly #context: NodeContext;
   readonly #place: BrokerPlace;
   readonly #remote: RemoteStorage | null;
@@ -67,12 +67,12 @@ export class BrokerPart {
     parts: {
       readonly broker: Broker;
       readonly logs: LogManager;
-      readonly registry: Registry;
+      readonly apis: HandlerTable;
       readonly remote: RemoteStorage | null;
     },
   ) {
     this.#remote = parts.remote;
-    this.registry = parts.registry;
+    this.apis = parts.apis;
     this.#context = context;
     this.#place = place;
     this.broker = parts.broker;
@@ -114,9 +114,9 @@ export class BrokerPart {
     context.onFailure(() => broker.stop());
     quorum.member.quorum.onImage((image, change) => broker.onImage(image, change));
     listeners.server.connectionQuota = broker.connectionQuota;
-    const registry = registryWithApiVersions(broker.handlers, quorum.features, metas.metadata);
-    context.clients.useBroker(listeners.server, registry);
-    return new BrokerPart(context, place, { broker, logs, registry, remote });
+    const apis = handlerTable(broker.handlers, quorum.features, metas.metadata);
+    context.clients.useBroker(listeners.server, apis);
+    return new BrokerPart(context, place, { broker, logs, apis, remote });
   }
 
   /** Registers with the controller, and serves clients once it is unfenced. */
@@ -130,7 +130,7 @@ export class BrokerPart {
     const { platform, logger } = this.#context;
     const { nodeId, clusterId } = metas.metadata;
     this.#remote?.startBackup({ nodeId, clusterId, platform, logger, config, broker: this.broker });
-    await listeners.serve(config, this.registry, (endpoints) => this.broker.move(endpoints));
+    await listeners.serve(config, this.apis, (endpoints) => this.broker.move(endpoints));
   }
 
   #warnOfIdleAcls(): void {

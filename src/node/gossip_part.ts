@@ -15,12 +15,12 @@ import { decodeMessage, encodeMessage, type GossipMessage } from "../gossip/mess
 import { DEFAULT_TIMES, type GossipEvent, type Standing } from "../gossip/types.ts";
 import type { MetadataImage } from "../metadata/image.ts";
 import type { GossipSample } from "../metrics/samples.ts";
-import type { DatagramSocket } from "../platform/datagrams.ts";
-import type { Address } from "../platform/network.ts";
+import type { DatagramSocket } from "../platform/network/datagrams.ts";
+import type { Address } from "../platform/network/network.ts";
 import type { Timer } from "../platform/platform.ts";
-import type { ClientListeners } from "./client_listeners.ts";
+import type { ClientListeners } from "./listeners/client_listeners.ts";
 import type { NodeContext } from "./node_context.ts";
-import { interBrokerListener } from "./peer_login.ts";
+import { interBrokerListener } from "./login/peer_login.ts";
 import type { QuorumMember } from "./quorum_member.ts";
 import type { PeerListener, QuorumPart } from "./quorum_part.ts";
 

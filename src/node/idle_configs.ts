@@ -2,12 +2,12 @@
 
 import type { BrokerConfig } from "../config/broker_config.ts";
 import type { Definition } from "../config/definition.ts";
-import { isPerListener } from "../config/listener_settings.ts";
-import { baseName } from "../config/listener_prefix.ts";
+import { isPerListener } from "../config/listeners/listener_settings.ts";
+import { baseName } from "../config/listeners/listener_prefix.ts";
 import { type BrokerConfigName, brokerTable, definitionIn } from "../config/table.ts";
 import { formatValue } from "../config/values.ts";
 import type { Logger } from "../core/logger.ts";
-import { configuredListeners } from "./listeners.ts";
+import { configuredListeners } from "./listeners/listeners.ts";
 
 /** The names in `settings` that have a non-default value but no effect. */
 function idleIn(config: BrokerConfig, settings: ReadonlyMap<string, string>): string[] {

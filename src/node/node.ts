@@ -4,37 +4,43 @@
  */
 
 import type { Cluster } from "../client/cluster.ts";
-import type { MetaProperties } from "../quorum/meta_properties.ts";
+import type { MetaProperties } from "../quorum/files/meta_properties.ts";
 import { firstUserRecords } from "../controller/first_users.ts";
 import { nodeId } from "../core/ids.ts";
 import { VERSION } from "../core/version.ts";
 import type { DirectoryLock } from "../platform/disk.ts";
-import type { Address } from "../platform/network.ts";
+import type { Address } from "../platform/network/network.ts";
 import type { Registry } from "../registry/registry.ts";
-import type { Accounts } from "./accounts.ts";
+import type { Accounts } from "./login/accounts.ts";
 import { BrokerPart } from "./broker_part.ts";
-import { ClientListeners } from "./client_listeners.ts";
-import { clusterIdOfVoters, findMembership, nodeIdOf, notesOf, settledConfig } from "./membership.ts";
-import { withoutItself } from "./bootstrap_self.ts";
+import { ClientListeners } from "./listeners/client_listeners.ts";
+import {
+  clusterIdOfVoters,
+  findMembership,
+  nodeIdOf,
+  notesOf,
+  settledConfig,
+} from "./membership/membership.ts";
+import { withoutItself } from "./membership/bootstrap_self.ts";
 import {
   checkMetadataPlace,
   directoriesToNote,
   lockDirectories,
   nodeDirectories,
   openMetas,
-} from "./directories.ts";
-import { DiskBallast } from "./disk_ballast.ts";
+} from "../data_dir/directories.ts";
+import { DiskBallast } from "../data_dir/disk_ballast.ts";
 import { type GossipPart, startGossip } from "./gossip_part.ts";
 import { NodeHttp } from "./http/node_http.ts";
 import { tellIdleConfigs, tellLostNames } from "./idle_configs.ts";
 import { NodeContext, type NodeOptions, type Undo } from "./node_context.ts";
 import { PeerListener, QuorumPart, tellRemoval } from "./quorum_part.ts";
-import { writeNotes } from "./node_notes.ts";
-import { restoreMetas } from "./restore_metas.ts";
-import { NodeTls } from "./node_tls.ts";
+import { writeNotes } from "../data_dir/node_notes.ts";
+import { restoreMetas } from "../data_dir/restore_metas.ts";
+import { NodeTls } from "./listeners/node_tls.ts";
 import { warnOfFewFiles } from "./open_files.ts";
-import { warnOfOpenListeners } from "./open_listeners.ts";
-import { refuseOpenPeers, refuseUnmappedListeners } from "./protections.ts";
+import { warnOfOpenListeners } from "./listeners/open_listeners.ts";
+import { refuseOpenPeers, refuseUnmappedListeners } from "./listeners/protections.ts";
 import type { OwnClients } from "./own_clients.ts";
 import type { NodeSchemaRegistry } from "./schema_registry.ts";
 
@@ -124,7 +130,7 @@ export class Node {
     checkMetadataPlace(directories, platform.disk, logger);
     await restoreMetas(directories, platform, logger);
     if (options.config.get("remote.storage.read.only")) {
-      const { beginFollowing } = await import("./rebuild/first_following.ts");
+      const { beginFollowing } = await import("../tier/cluster/rebuild/first_following.ts");
       await beginFollowing(options.config, directories, platform);
     }
     const http = await NodeHttp.bind(context);

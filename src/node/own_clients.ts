@@ -6,10 +6,10 @@
 import { Cluster } from "../client/cluster.ts";
 import { VERSION } from "../core/version.ts";
 import { isAlive, type MetadataImage } from "../metadata/image.ts";
-import { MEMORY_HOST } from "../platform/compose_networks.ts";
-import type { Address } from "../platform/network.ts";
+import { MEMORY_HOST } from "../platform/network/compose_networks.ts";
+import type { Address } from "../platform/network/network.ts";
 import { NODE } from "../security/principal.ts";
-import type { Registry } from "../server/registry.ts";
+import type { HandlerTable } from "../server/handlers.ts";
 import type { Server } from "../server/server.ts";
 import type { NodeContext } from "./node_context.ts";
 
@@ -20,16 +20,16 @@ const CONNECT_TIMEOUT_MS = 5_000;
 
 export class OwnClients {
   readonly #context: NodeContext;
-  #broker: { readonly server: Server; readonly registry: Registry } | null = null;
+  #broker: { readonly server: Server; readonly apis: HandlerTable } | null = null;
   #address: Address | null = null;
 
   constructor(context: NodeContext) {
     this.#context = context;
   }
 
-  /** Uses this node's broker, with the handlers of `registry`, as the bootstrap server of these clients. */
-  useBroker(server: Server, registry: Registry): void {
-    this.#broker = { server, registry };
+  /** Uses this node's broker, with the handlers of `handler table`, as the bootstrap server of these clients. */
+  useBroker(server: Server, apis: HandlerTable): void {
+    this.#broker = { server, apis };
   }
 
   /** A new client, which its caller closes. */
@@ -53,9 +53,9 @@ export class OwnClients {
   #bootstrap(): readonly Address[] {
     if (this.#broker === null) return aliveBrokers(this.#context.image());
     if (this.#address === null) {
-      const { server, registry } = this.#broker;
+      const { server, apis } = this.#broker;
       this.#address = server.bind(LISTENER, { host: MEMORY_HOST, port: 0 });
-      server.serve(LISTENER, registry, { unlimited: true, principal: NODE });
+      server.serve(LISTENER, apis, { unlimited: true, principal: NODE });
     }
     return [this.#address];
   }

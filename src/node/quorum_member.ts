@@ -3,7 +3,7 @@
 import { Controller } from "../controller/controller.ts";
 import { MetadataQuorum } from "../quorum/metadata_quorum.ts";
 import type { QuorumOptions } from "../quorum/options.ts";
-import type { Address } from "../platform/network.ts";
+import type { Address } from "../platform/network/network.ts";
 
 export class QuorumMember {
   /** Null on a node without the controller role. */

@@ -5,21 +5,26 @@
 import type { BrokerConfig } from "../config/broker_config.ts";
 import { GossipKeys } from "../gossip/keys.ts";
 import type { QuorumOptions } from "../quorum/options.ts";
-import { PeerTransport } from "../quorum/peer_transport.ts";
+import { PeerTransport } from "../quorum/peers/peer_transport.ts";
 import { KRAFT_VERSION, UNSERVED_FEATURES } from "../metadata/features.ts";
-import { MEMORY_HOST } from "../platform/compose_networks.ts";
-import type { Address } from "../platform/network.ts";
+import { MEMORY_HOST } from "../platform/network/compose_networks.ts";
+import type { Address } from "../platform/network/network.ts";
 import { NODE } from "../security/principal.ts";
-import { type Features, registryWithApiVersions } from "../server/api_versions.ts";
-import type { NameCertificate } from "../server/handshake.ts";
-import type { ListenerLogin } from "../server/login_gate.ts";
+import { type Features, handlerTable } from "../server/shared_apis/api_versions.ts";
+import type { NameCertificate } from "../server/access/handshake.ts";
+import type { ListenerLogin } from "../server/access/login_gate.ts";
 import type { Server } from "../server/server.ts";
-import { recallCluster } from "./cluster_recall.ts";
-import type { ClusterSearchOptions } from "./cluster_search.ts";
-import { LeaderWatch } from "./leader_watch.ts";
-import { bindController, type ConfiguredListener, controllerListener, endpointOf } from "./listeners.ts";
+import { recallCluster } from "./membership/cluster_recall.ts";
+import type { ClusterSearchOptions } from "./membership/cluster_search.ts";
+import { LeaderWatch } from "./membership/leader_watch.ts";
+import {
+  bindController,
+  type ConfiguredListener,
+  controllerListener,
+  endpointOf,
+} from "./listeners/listeners.ts";
 import { DRAIN_MS, type NodeContext, supportedFeatures } from "./node_context.ts";
-import { interBrokerListener } from "./peer_login.ts";
+import { interBrokerListener } from "./login/peer_login.ts";
 import { QuorumMember } from "./quorum_member.ts";
 import type { NodeId } from "../core/ids.ts";
 import type { Logger } from "../core/logger.ts";
@@ -162,11 +167,11 @@ export class QuorumPart {
     const { controller } = this.member;
     if (controller === null) return;
     const { server, name, ownAddress } = this.#listener;
-    const registry = registryWithApiVersions(controller.handlers, this.features);
+    const apis = handlerTable(controller.handlers, this.features);
     const { login, names } = this.#listener;
-    server.serve(name, registry, { unlimited: true, login, name: names });
+    server.serve(name, apis, { unlimited: true, login, name: names });
     if (ownAddress !== null) {
-      server.serve(IN_PROCESS_LISTENER, registry, { unlimited: true, principal: NODE });
+      server.serve(IN_PROCESS_LISTENER, apis, { unlimited: true, principal: NODE });
     }
   }
 }

@@ -3,11 +3,11 @@
 import { ClusterStore } from "../broker/tiering/cluster_store.ts";
 import { StoreFollower } from "../broker/tiering/follow_store.ts";
 import { Tiering, type TieringServices } from "../broker/tiering/tiering.ts";
-import type { ObjectStore } from "../tier/object_store.ts";
-import { ReadOnlyStore } from "../tier/store_layer.ts";
-import type { StoreNote } from "../tier/store_note.ts";
+import type { ObjectStore } from "../tier/store/object_store.ts";
+import { ReadOnlyStore } from "../tier/store/store_layer.ts";
+import type { StoreNote } from "../tier/store/store_note.ts";
 import type { TierTimes } from "../tier/tier_times.ts";
-import { StoreBackup, type StoreBackupParts } from "./backup/store_backup.ts";
+import { StoreBackup, type StoreBackupParts } from "../tier/cluster/backup/store_backup.ts";
 
 export interface RemoteStorageParts {
   readonly store: ObjectStore;

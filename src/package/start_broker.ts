@@ -2,16 +2,16 @@
 
 import type { BrokerOptions, RunningBroker } from "./index.d.cts";
 import type { BrokerConfig } from "../config/broker_config.ts";
-import { loadConfig } from "../config/load.ts";
-import { decodeUtf8 } from "../core/bytes.ts";
+import { loadConfig } from "../config/sources/load.ts";
+import { decodeUtf8 } from "../core/bytes/bytes.ts";
 import { UsageError } from "../core/errors.ts";
 import { type Logger, silentLogger } from "../core/logger.ts";
 import type { FileAccess } from "../node/apply_file.ts";
 import { Node } from "../node/node.ts";
-import { formatAddress } from "../platform/address.ts";
-import type { Address } from "../platform/network.ts";
+import { formatAddress } from "../platform/network/address.ts";
+import type { Address } from "../platform/network/network.ts";
 import { currentPlatform, currentProcess } from "../platform/adapters/current.ts";
-import { makeEphemeralDirectory } from "../platform/adapters/ephemeral_directory.ts";
+import { makeEphemeralDirectory } from "../platform/adapters/disk/ephemeral_directory.ts";
 import { LogOutput } from "../platform/log_output.ts";
 import type { Clock } from "../platform/platform.ts";
 import type { OutputStream } from "../platform/process.ts";

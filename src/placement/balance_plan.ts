@@ -6,7 +6,7 @@
  * than before, and their number stays.
  */
 
-import { finish } from "../core/steps.ts";
+import { finish } from "../core/work/steps.ts";
 import { BalanceState, type Candidate, loadOf, type PlannedPartition } from "./balance_state.ts";
 import { evenTraffic, evenVolume } from "./even_volume.ts";
 

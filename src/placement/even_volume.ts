@@ -4,7 +4,7 @@
  * relieved, because copying costs more than a small imbalance.
  */
 
-import { partitionPoint, sum } from "../core/lists.ts";
+import { partitionPoint, sum } from "../core/collections/lists.ts";
 import { type BalanceState, byName, type PlannedPartition } from "./balance_state.ts";
 
 /** How far a broker may be above its share, as a part of the share. */

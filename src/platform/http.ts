@@ -3,8 +3,8 @@
  * Fetch standard, which all runtimes share.
  */
 
-import type { Address } from "./network.ts";
-import type { TlsMaterial, TlsServerSide } from "./tls.ts";
+import type { Address } from "./network/network.ts";
+import type { TlsMaterial, TlsServerSide } from "./network/tls.ts";
 
 /** Facts about a request that it does not contain itself. */
 export interface HttpRequestInfo {

@@ -1,6 +1,6 @@
 /** Reads answers of other services, whatever they say of their length. */
 
-import { concatenate } from "../core/bytes.ts";
+import { concatenate } from "../core/bytes/bytes.ts";
 import { DecodeError } from "../core/errors.ts";
 
 /** The body of an answer. Rejects with DecodeError when it has more than `maxBytes`, and when it is cut. */

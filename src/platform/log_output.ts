@@ -1,8 +1,8 @@
 /** Writes a node's log messages: one line each, as text or JSON. */
 
-import { encodeUtf8 } from "../core/bytes.ts";
+import { encodeUtf8 } from "../core/bytes/bytes.ts";
 import { type LogFields, type Logger, type LogLevel, logLevels } from "../core/logger.ts";
-import { visible } from "../core/visible.ts";
+import { visible } from "../core/text/visible.ts";
 import type { Clock } from "./platform.ts";
 import type { OutputStream } from "./process.ts";
 

@@ -3,15 +3,15 @@
  * adapter and the simulator. Nothing else uses a runtime's functions, so the same node runs under virtual time.
  */
 
-import type { Turns } from "../core/turns.ts";
+import type { Turns } from "../core/work/turns.ts";
 import type { AwsProviders } from "./aws.ts";
 import type { OpenDatabase } from "./database.ts";
-import type { Datagrams } from "./datagrams.ts";
+import type { Datagrams } from "./network/datagrams.ts";
 import type { Disk } from "./disk.ts";
 import type { Http } from "./http.ts";
-import type { Network } from "./network.ts";
+import type { Network } from "./network/network.ts";
 import type { ChildProcess } from "./process.ts";
-import type { Tls } from "./tls.ts";
+import type { Tls } from "./network/tls.ts";
 
 /** Reads the time. */
 export interface Clock {

@@ -3,11 +3,11 @@
  * a timeout, SIGKILL. The brokers of `--cores`, deployed stream programs and the nodes of the demo run under one each.
  */
 
-import { backoffMs, type BackoffOptions } from "./backoff.ts";
+import { backoffMs, type BackoffOptions } from "./time/backoff.ts";
 import { followLines } from "./lines.ts";
 import type { Platform } from "./platform.ts";
 import type { ChildProcess, ChildSignal } from "./process.ts";
-import { within } from "./within.ts";
+import { within } from "./time/within.ts";
 
 /** After a process has run for this long, its back-off begins anew. */
 const STABLE_MS = 60_000;

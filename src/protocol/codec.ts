@@ -5,9 +5,9 @@
  */
 
 import { assert } from "../core/assert.ts";
-import { type ByteReader, type ByteWriter, MAX_STRING_BYTES } from "../core/bytes.ts";
+import { type ByteReader, type ByteWriter, MAX_STRING_BYTES } from "../core/bytes/bytes.ts";
 import { DecodeError } from "../core/errors.ts";
-import { ZERO_UUID } from "../core/uuid.ts";
+import { ZERO_UUID } from "../core/bytes/uuid.ts";
 import type { Decoded, Encodable, Field, Fields, Message } from "./schema.ts";
 import { inRange } from "./versions.ts";
 

@@ -3,7 +3,7 @@
  * the record's type and its version as unsigned varints, then the body.
  */
 
-import { type ByteReader, ByteWriter } from "../core/bytes.ts";
+import { type ByteReader, ByteWriter } from "../core/bytes/bytes.ts";
 import { DecodeError } from "../core/errors.ts";
 import { codecOf } from "./codec.ts";
 import type { Encodable, Message } from "./schema.ts";

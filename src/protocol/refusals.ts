@@ -3,7 +3,7 @@
  * one error code; the others have one for each item of the request.
  */
 
-import { ZERO_UUID } from "../core/uuid.ts";
+import { ZERO_UUID } from "../core/bytes/uuid.ts";
 import type { Api, Decoded, Encodable } from "./schema.ts";
 
 /** The error. */

@@ -13,9 +13,9 @@
  * declared optional, may be left out when encoding; all others must be given, at every version.
  */
 
-import type { BytesSource } from "../core/bytes.ts";
+import type { BytesSource } from "../core/bytes/bytes.ts";
 import type { Uuid } from "../core/ids.ts";
-import type { Long } from "../core/long.ts";
+import type { Long } from "../core/bytes/long.ts";
 import { parseVersions, type VersionRange, type Versions } from "./versions.ts";
 
 /** Kafka's primitive types. */

@@ -3,7 +3,7 @@
  * behind. A large one is made in steps. Meanwhile the driver continues with everything else, and later appends wait.
  */
 
-import { Deque } from "../core/deque.ts";
+import { Deque } from "../core/collections/deque.ts";
 import type { LeaderEpoch, Offset } from "../core/ids.ts";
 import type { MetadataImage } from "../metadata/image.ts";
 import type { MetadataRecordDraft } from "../metadata/record_codec.ts";

@@ -4,17 +4,17 @@
  */
 
 import { assert } from "../core/assert.ts";
-import { Deque } from "../core/deque.ts";
+import { Deque } from "../core/collections/deque.ts";
 import type { LeaderEpoch, Offset } from "../core/ids.ts";
-import { runSteps } from "../core/runner.ts";
-import { type Steps, waitFor } from "../core/steps.ts";
-import type { ImageLoader, ImageUpdate, MetadataBatch } from "../metadata/image_loader.ts";
+import { runSteps } from "../core/work/runner.ts";
+import { type Steps, waitFor } from "../core/work/steps.ts";
+import type { ImageLoader, ImageUpdate, MetadataBatch } from "../metadata/replay/image_loader.ts";
 import { decodeMetadataRecord, type MetadataRecord } from "../metadata/record_codec.ts";
 import type { Platform } from "../platform/platform.ts";
 import { batches, type BatchView } from "../records/batch.ts";
 import { recordsOf } from "../records/record.ts";
-import { type ControlSummary, emptyControlSummary, summarizeControlBatch } from "./control_records.ts";
-import type { MetadataLog } from "./metadata_log.ts";
+import { type ControlSummary, emptyControlSummary, summarizeControlBatch } from "./files/control_records.ts";
+import type { MetadataLog } from "./files/metadata_log.ts";
 import type { PreparedBatch } from "./prepared_records.ts";
 
 export interface CommittedBatch extends MetadataBatch {

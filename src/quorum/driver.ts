@@ -4,12 +4,12 @@
  */
 
 import { assert, present, unreachable } from "../core/assert.ts";
-import { Deque } from "../core/deque.ts";
+import { Deque } from "../core/collections/deque.ts";
 import { DecodeError, messageOf } from "../core/errors.ts";
 import { type LeaderEpoch, NO_EPOCH, NO_NODE, type NodeId, type Offset } from "../core/ids.ts";
 import type { Logger } from "../core/logger.ts";
-import { inOneTurn } from "../core/runner.ts";
-import { NetworkError, type NetworkErrorCode } from "../platform/network.ts";
+import { inOneTurn } from "../core/work/runner.ts";
+import { NetworkError, type NetworkErrorCode } from "../platform/network/network.ts";
 import type { Platform, Timer } from "../platform/platform.ts";
 import { ErrorCode } from "../protocol/error_codes.ts";
 import type { Effect, EffectOf } from "../raft/effects.ts";
@@ -24,13 +24,13 @@ import type {
 import { Raft } from "../raft/raft.ts";
 import type { LogSummary, OffsetAndEpoch, QuorumState, RaftConfig } from "../raft/types.ts";
 import { BatchBuilder } from "../records/batch_builder.ts";
-import { encodeControlRecord } from "./control_records.ts";
+import { encodeControlRecord } from "./files/control_records.ts";
 import { ElectionLog } from "./election_log.ts";
-import { checkFetched, type FetchedBatches, type MetadataLog } from "./metadata_log.ts";
-import type { QuorumStateFile } from "./quorum_state_file.ts";
-import type { SnapshotDownload } from "./snapshot_download.ts";
-import type { SnapshotContent } from "./snapshot_files.ts";
-import type { PeerResponse } from "./wire.ts";
+import { checkFetched, type FetchedBatches, type MetadataLog } from "./files/metadata_log.ts";
+import type { QuorumStateFile } from "./files/quorum_state_file.ts";
+import type { SnapshotDownload } from "./snapshots/snapshot_download.ts";
+import type { SnapshotContent } from "./snapshots/snapshot_files.ts";
+import type { PeerResponse } from "./peers/wire.ts";
 
 /**
  * Errors that mean that the peer's process has ended: nobody listens, or the connection was closed with a request

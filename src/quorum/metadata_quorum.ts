@@ -3,30 +3,30 @@
  * to both. A controller is a voter; a node that is only a broker uses the same class as an observer.
  */
 
-import { Deque } from "../core/deque.ts";
+import { Deque } from "../core/collections/deque.ts";
 import { messageOf } from "../core/errors.ts";
 import { Histogram } from "../metrics/histogram.ts";
 import { type LeaderEpoch, NO_NODE, type NodeId, type Offset } from "../core/ids.ts";
 import type { MetadataChange } from "../metadata/change.ts";
-import { compareImages } from "../metadata/compare_images.ts";
+import { compareImages } from "../metadata/replay/compare_images.ts";
 import type { MetadataImage } from "../metadata/image.ts";
-import { ImageLoader, type ImageUpdate } from "../metadata/image_loader.ts";
-import type { Address } from "../platform/network.ts";
+import { ImageLoader, type ImageUpdate } from "../metadata/replay/image_loader.ts";
+import type { Address } from "../platform/network/network.ts";
 import type { RaftRequest, UpgradeKRaftVersionRequest } from "../raft/messages.ts";
 import type { Endpoint, OffsetAndEpoch, QuorumDescription, Role, Voter } from "../raft/types.ts";
 import { type AppendRefusal, Appends, type MakeRecords } from "./appends.ts";
 import { CommitLog, type CommittedBatch } from "./commit_log.ts";
-import { checkCommitted, checkTruncation, CommitMark } from "./commit_mark.ts";
+import { checkCommitted, checkTruncation, CommitMark } from "./files/commit_mark.ts";
 import { type CompletedReply, Driver, type DriverListener, type DriverOptions } from "./driver.ts";
-import { MetadataLog } from "./metadata_log.ts";
+import { MetadataLog } from "./files/metadata_log.ts";
 import type { QuorumOptions } from "./options.ts";
-import { PeerRequests } from "./peer_requests.ts";
-import { QuorumStateFile } from "./quorum_state_file.ts";
+import { PeerRequests } from "./peers/peer_requests.ts";
+import { QuorumStateFile } from "./files/quorum_state_file.ts";
 import { raftConfigOf } from "./raft_config.ts";
-import { SnapshotDownload } from "./snapshot_download.ts";
-import type { SnapshotContent } from "./snapshot_files.ts";
-import { imageOfSnapshot, loadNewestImage } from "./snapshot_image.ts";
-import { Snapshotter } from "./snapshotter.ts";
+import { SnapshotDownload } from "./snapshots/snapshot_download.ts";
+import type { SnapshotContent } from "./snapshots/snapshot_files.ts";
+import { imageOfSnapshot, loadNewestImage } from "./snapshots/snapshot_image.ts";
+import { Snapshotter } from "./snapshots/snapshotter.ts";
 import { imageOfLog } from "./whole_log.ts";
 
 /** Receives every committed image, in order, with the changes since the one before. */

@@ -3,11 +3,11 @@
 import type { BrokerConfig } from "../config/broker_config.ts";
 import type { Logger } from "../core/logger.ts";
 import type { GossipKeys } from "../gossip/keys.ts";
-import type { Network } from "../platform/network.ts";
+import type { Network } from "../platform/network/network.ts";
 import type { Platform } from "../platform/platform.ts";
 import type { Api, Decoded, Encodable } from "../protocol/schema.ts";
 import type { Endpoint } from "../raft/types.ts";
-import type { MetaProperties } from "./meta_properties.ts";
+import type { MetaProperties } from "./files/meta_properties.ts";
 
 /** Sends requests to other controllers. */
 export interface QuorumTransport {

@@ -1,10 +1,10 @@
 /** Encodes records for an append, and applies them to the image. */
 
 import type { Offset } from "../core/ids.ts";
-import { type Loop, runSteps } from "../core/runner.ts";
-import { MetadataDelta } from "../metadata/delta.ts";
+import { type Loop, runSteps } from "../core/work/runner.ts";
+import { MetadataDelta } from "../metadata/replay/delta.ts";
 import { type MetadataImage, metadataVersionOf } from "../metadata/image.ts";
-import type { ImageUpdate, MetadataBatch } from "../metadata/image_loader.ts";
+import type { ImageUpdate, MetadataBatch } from "../metadata/replay/image_loader.ts";
 import {
   decodeMetadataRecord,
   encodeMetadataRecord,

@@ -3,8 +3,8 @@
 import type { BrokerConfig } from "../config/broker_config.ts";
 import { UsageError } from "../core/errors.ts";
 import type { NodeId } from "../core/ids.ts";
-import { ZERO_UUID } from "../core/uuid.ts";
-import { silenceMs } from "../raft/follower.ts";
+import { ZERO_UUID } from "../core/bytes/uuid.ts";
+import { silenceMs } from "../raft/rules/follower.ts";
 import { type Endpoint, type RaftConfig, SUPPORTED_KRAFT_VERSIONS, type Voter } from "../raft/types.ts";
 import type { MetadataImage } from "../metadata/image.ts";
 import { isRemoved } from "../metadata/removed_nodes.ts";

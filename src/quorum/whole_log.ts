@@ -3,10 +3,10 @@
 import { DecodeError } from "../core/errors.ts";
 import type { Offset } from "../core/ids.ts";
 import type { MetadataImage } from "../metadata/image.ts";
-import { ImageLoader } from "../metadata/image_loader.ts";
+import { ImageLoader } from "../metadata/replay/image_loader.ts";
 import type { Platform } from "../platform/platform.ts";
 import { CommitLog } from "./commit_log.ts";
-import type { MetadataLog } from "./metadata_log.ts";
+import type { MetadataLog } from "./files/metadata_log.ts";
 
 /** Applies the log after `from`. Rejects when the log cannot be read. */
 export function imageOfLog(

@@ -37,7 +37,7 @@
 import { assert, unreachable } from "../core/assert.ts";
 import { type LeaderEpoch, NO_NODE, type NodeId, type Offset } from "../core/ids.ts";
 import type { Effects } from "./effects.ts";
-import { electionDeadlineMs, handleVoteRequest, handleVoteResponse, pollElection } from "./election.ts";
+import { electionDeadlineMs, handleVoteRequest, handleVoteResponse, pollElection } from "./rules/election.ts";
 import { BROKER_NOT_AVAILABLE } from "./error_codes.ts";
 import type { EventOf, RaftEvent } from "./events.ts";
 import {
@@ -50,7 +50,7 @@ import {
   observeLeader,
   pollFollower,
   pollLeaderSearch,
-} from "./follower.ts";
+} from "./rules/follower.ts";
 import {
   handleFetchRequest,
   handleFetchSnapshotRequest,
@@ -59,12 +59,12 @@ import {
   pollLeader,
   pollResigned,
   resignedDeadlineMs,
-} from "./leader.ts";
-import { handleLogReport, propose } from "./log_changes.ts";
-import { handleChangeVoter } from "./membership.ts";
-import { describeQuorum } from "./progress.ts";
-import { Replica } from "./replica.ts";
-import { becomeFollower, becomeResigned, becomeUnattached } from "./transitions.ts";
+} from "./rules/leader.ts";
+import { handleLogReport, propose } from "./rules/log_changes.ts";
+import { handleChangeVoter } from "./rules/membership.ts";
+import { describeQuorum } from "./state/progress.ts";
+import { Replica } from "./state/replica.ts";
+import { becomeFollower, becomeResigned, becomeUnattached } from "./rules/transitions.ts";
 import type { Endpoint, LogSummary, OffsetAndEpoch, QuorumDescription, QuorumState } from "./types.ts";
 import type { RaftConfig, Role, Voter } from "./types.ts";
 

@@ -6,11 +6,11 @@
  * RecordCursor reads its records.
  */
 
-import { ByteReader } from "../core/bytes.ts";
+import { ByteReader } from "../core/bytes/bytes.ts";
 import { DecodeError } from "../core/errors.ts";
-import type { Long } from "../core/long.ts";
-import { extendCrc32 } from "./crc32.ts";
-import { crc32c, extendCrc32c } from "./crc32c.ts";
+import type { Long } from "../core/bytes/long.ts";
+import { extendCrc32 } from "./checksums/crc32.ts";
+import { crc32c, extendCrc32c } from "./checksums/crc32c.ts";
 import {
   MESSAGE_CRC_AT,
   messageAttributes,

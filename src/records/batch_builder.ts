@@ -1,8 +1,8 @@
 /** Builds a batch of magic 2 from records, appended one by one. */
 
 import { assert } from "../core/assert.ts";
-import { ByteWriter, encodeUtf8 } from "../core/bytes.ts";
-import { type Long, subtractLongs } from "../core/long.ts";
+import { ByteWriter, encodeUtf8 } from "../core/bytes/bytes.ts";
+import { type Long, subtractLongs } from "../core/bytes/long.ts";
 import {
   BATCH_HEADER_BYTES,
   type BatchView,

@@ -1,6 +1,6 @@
 /** Control records: transaction markers and KRaft's own, told apart by their key (version int16, type int16). */
 
-import { ByteReader, ByteWriter } from "../core/bytes.ts";
+import { ByteReader, ByteWriter } from "../core/bytes/bytes.ts";
 import { DecodeError } from "../core/errors.ts";
 
 /** The types at the index of their ids in the key (KIP-98, KIP-595, KIP-630, KIP-853). */

@@ -9,9 +9,9 @@
  */
 
 import { DecodeError } from "../core/errors.ts";
-import { ByteReader } from "../core/bytes.ts";
-import type { Long } from "../core/long.ts";
-import { xxh32 } from "./compression/xxh32.ts";
+import { ByteReader } from "../core/bytes/bytes.ts";
+import type { Long } from "../core/bytes/long.ts";
+import { xxh32 } from "./compression/lz/xxh32.ts";
 
 export const MESSAGE_CRC_AT = 12;
 const MAGIC_AT = 16;

@@ -1,6 +1,6 @@
 /** Decompresses the records of a batch, in steps when that takes long. */
 
-import type { Work } from "../core/runner.ts";
+import type { Work } from "../core/work/runner.ts";
 import type { BatchView } from "./batch.ts";
 import { decompressPayload } from "./compression/in_slices.ts";
 import { compressionOf, MAX_DECOMPRESSED_BYTES } from "./record.ts";

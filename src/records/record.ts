@@ -1,8 +1,8 @@
 /** The records of a batch (KIP-98), read without copying. */
 
-import { ByteReader } from "../core/bytes.ts";
+import { ByteReader } from "../core/bytes/bytes.ts";
 import { DecodeError } from "../core/errors.ts";
-import { addLongs, type Long } from "../core/long.ts";
+import { addLongs, type Long } from "../core/bytes/long.ts";
 import type { BatchView } from "./batch.ts";
 import { type CompressionName, compressionName, decompress } from "./compression/codec.ts";
 import { batchOfMessage } from "./message_set.ts";

@@ -4,7 +4,7 @@
  */
 
 import { DecodeError } from "../core/errors.ts";
-import type { Long } from "../core/long.ts";
+import type { Long } from "../core/bytes/long.ts";
 import { VarintReader } from "./varint_reader.ts";
 
 /** Nearly all varints take one or two bytes and are below this. */

@@ -1,6 +1,6 @@
 /** Rewrites a batch that cannot be stored as the producer sent it: with another codec, or with other offsets. */
 
-import { addLongs } from "../core/long.ts";
+import { addLongs } from "../core/bytes/long.ts";
 import { ATTRIBUTES_AT, BATCH_HEADER_BYTES, type BatchView, setBatchLength } from "./batch.ts";
 import { BatchBuilder, headerOf } from "./batch_builder.ts";
 import { compress, compressionId, type CompressionName } from "./compression/codec.ts";

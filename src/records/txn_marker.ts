@@ -1,6 +1,6 @@
 /** The batch that ends a transaction in a partition (KIP-98). */
 
-import type { Long } from "../core/long.ts";
+import type { Long } from "../core/bytes/long.ts";
 import { BatchBuilder } from "./batch_builder.ts";
 import { controlKey, endTxnMarkerValue } from "./control_record.ts";
 

@@ -1,8 +1,8 @@
 /** Reads the zigzag varints of records, which are most of the work of walking over small ones. */
 
-import { ByteReader } from "../core/bytes.ts";
+import { ByteReader } from "../core/bytes/bytes.ts";
 import { DecodeError } from "../core/errors.ts";
-import type { Long } from "../core/long.ts";
+import type { Long } from "../core/bytes/long.ts";
 
 /** A position in bytes. Nearly all varints of records take one or two bytes, for which nothing else is touched. */
 export class VarintReader {

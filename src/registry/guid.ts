@@ -1,8 +1,8 @@
 /** The GUIDs of schemas. */
 
 import { createHash } from "node:crypto";
-import { javaUuid } from "../core/uuid.ts";
-import { listsOf } from "./data_contract.ts";
+import { javaUuid } from "../core/bytes/uuid.ts";
+import { listsOf } from "./changes/data_contract.ts";
 import type { Metadata, RuleSet, StoredSchema } from "./records.ts";
 
 /**

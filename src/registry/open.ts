@@ -2,7 +2,7 @@
 
 import type { Cluster } from "../client/cluster.ts";
 import type { BrokerConfig } from "../config/broker_config.ts";
-import { lazily } from "../core/lazily.ts";
+import { lazily } from "../core/work/lazily.ts";
 import type { Logger } from "../core/logger.ts";
 import type { Platform } from "../platform/platform.ts";
 import { Fence } from "./fence/fence.ts";

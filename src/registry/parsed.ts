@@ -1,6 +1,6 @@
 /** Schemas for the fence, each with all that it refers to. */
 
-import { RecentMap } from "../core/recent_map.ts";
+import { RecentMap } from "../core/collections/recent_map.ts";
 import type { Clock } from "../platform/platform.ts";
 import { SchemaError } from "../schemas/schema.ts";
 import { refusals, type RegistryError } from "./errors.ts";

@@ -3,8 +3,8 @@
  * topic. Compaction compares the bytes of keys: their fields keep this order.
  */
 
-import { decodeUtf8, encodeUtf8 } from "../core/bytes.ts";
-import { isFields } from "../core/exact_json.ts";
+import { decodeUtf8, encodeUtf8 } from "../core/bytes/bytes.ts";
+import { isFields } from "../core/text/exact_json.ts";
 import type { SchemaType } from "../schemas/schema.ts";
 
 /** Another schema that a schema uses. */

@@ -1,6 +1,6 @@
 /** The registry as the broker sees it. */
 
-import { decodeUtf8 } from "../core/utf8.ts";
+import { decodeUtf8 } from "../core/bytes/utf8.ts";
 import type {
   Inspection,
   RegisteredSchema,
@@ -13,10 +13,10 @@ import type { SchemaType } from "../schemas/schema.ts";
 import { refusals, RegistryError } from "./errors.ts";
 import { type Outcome, outcomesOf } from "./fence/record_jobs.ts";
 import type { StoredSchema } from "./records.ts";
-import { register } from "./register.ts";
+import { register } from "./changes/register.ts";
 import type { Registry } from "./registry.ts";
-import { findNamed, versionsLike } from "./schema_named.ts";
-import { plainSchema } from "./sent.ts";
+import { findNamed, versionsLike } from "./reading/schema_named.ts";
+import { plainSchema } from "./changes/sent.ts";
 import { isValidSubject, parseSubject, subjectText, topicOf } from "./subjects.ts";
 
 /** An answer names so many subjects at most, those of the topic first. */

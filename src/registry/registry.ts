@@ -1,10 +1,10 @@
 /** The schema registry of a node. It answers from the latest state of the topic that all nodes share. */
 
 import type { Logger } from "../core/logger.ts";
-import { type Loop, runSteps } from "../core/runner.ts";
-import { backoffMs } from "../platform/backoff.ts";
+import { type Loop, runSteps } from "../core/work/runner.ts";
+import { backoffMs } from "../platform/time/backoff.ts";
 import { BrokerError, isRetriable } from "../client/errors.ts";
-import { NetworkError } from "../platform/network.ts";
+import { NetworkError } from "../platform/network/network.ts";
 import type { Random, Timers } from "../platform/platform.ts";
 import { ErrorCode } from "../protocol/error_codes.ts";
 import { refusals, RegistryError } from "./errors.ts";

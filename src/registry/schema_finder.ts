@@ -2,10 +2,10 @@
 
 import type { SchemaType } from "../schemas/schema.ts";
 import type { SchemaName } from "../schemas/wire_format.ts";
-import type { Column, FoundSchema } from "./found_schemas.ts";
+import type { Column, FoundSchema } from "./reading/found_schemas.ts";
 import type { ParsedSchemas } from "./parsed.ts";
 import type { SchemaReference, StoredSchema } from "./records.ts";
-import { versionsLike } from "./schema_named.ts";
+import { versionsLike } from "./reading/schema_named.ts";
 import type { RegistryState } from "./state.ts";
 
 /** A schema to register. */

@@ -1,7 +1,7 @@
 /** The state from the records of `_schemas`, in memory: every look-up is one in a map. */
 
-import { addTo } from "../core/lists.ts";
-import { finish, type PlainSteps } from "../core/steps.ts";
+import { addTo } from "../core/collections/lists.ts";
+import { finish, type PlainSteps } from "../core/work/steps.ts";
 import { guidsOf } from "./guid.ts";
 import type {
   RegistryConfig,

@@ -8,8 +8,8 @@
  */
 
 import type { Logger } from "../core/logger.ts";
-import type { Loop } from "../core/runner.ts";
-import { SharedRuns } from "../core/shared_runs.ts";
+import type { Loop } from "../core/work/runner.ts";
+import { SharedRuns } from "../core/work/shared_runs.ts";
 import { createMissingTopics } from "../client/admin/topics.ts";
 import type { Cluster } from "../client/cluster.ts";
 import { TopicFollower } from "../client/consumer/topic_follower.ts";

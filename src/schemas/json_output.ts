@@ -3,12 +3,12 @@
  * the JSON has the same value and is safe to print.
  */
 
-import { ByteReader } from "../core/byte_reader.ts";
-import { ByteWriter } from "../core/byte_writer.ts";
+import { ByteReader } from "../core/bytes/byte_reader.ts";
+import { ByteWriter } from "../core/bytes/byte_writer.ts";
 import { messageOf } from "../core/errors.ts";
-import type { Long } from "../core/long.ts";
-import { decodeUtf8, encodeUtf8, textOf } from "../core/utf8.ts";
-import { visible } from "../core/visible.ts";
+import type { Long } from "../core/bytes/long.ts";
+import { decodeUtf8, encodeUtf8, textOf } from "../core/bytes/utf8.ts";
+import { visible } from "../core/text/visible.ts";
 import { Path } from "./path.ts";
 import { MAX_JSON_BYTES, type Schema, SchemaError } from "./schema.ts";
 

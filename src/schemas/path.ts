@@ -1,6 +1,6 @@
 /** The field or item of a value that an encoder or decoder is at, for messages. */
 
-import { MAX_NESTING } from "../core/exact_json.ts";
+import { MAX_NESTING } from "../core/text/exact_json.ts";
 import { SchemaError } from "./schema.ts";
 
 /** How many steps a message shows. */

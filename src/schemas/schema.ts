@@ -1,6 +1,6 @@
 /** The interface of schemas of all types, for the registry, the tools and the broker. */
 
-import type { ByteReader } from "../core/byte_reader.ts";
+import type { ByteReader } from "../core/bytes/byte_reader.ts";
 import type { JsonOutput } from "./json_output.ts";
 import type { EditTags } from "./tags.ts";
 

@@ -3,8 +3,8 @@
  * path to the message type follows the id in both cases.
  */
 
-import { ByteReader, concatenate } from "../core/bytes.ts";
-import { javaUuid } from "../core/uuid.ts";
+import { ByteReader, concatenate } from "../core/bytes/bytes.ts";
+import { javaUuid } from "../core/bytes/uuid.ts";
 import { type Schema, SchemaError, type SchemaType } from "./schema.ts";
 
 /** Data with the id of their schema. */

@@ -8,9 +8,9 @@ import { X509Certificate } from "node:crypto";
 import { messageOf } from "../core/errors.ts";
 import type { Logger } from "../core/logger.ts";
 import type { Disk } from "../platform/disk.ts";
-import { every } from "../platform/every.ts";
+import { every } from "../platform/time/every.ts";
 import type { Clock, Timer, Timers } from "../platform/platform.ts";
-import type { Tls, TlsContext } from "../platform/tls.ts";
+import type { Tls, TlsContext } from "../platform/network/tls.ts";
 import { type SslConfigs, storeFiles, tlsMaterial } from "./ssl_configs.ts";
 
 const DAY_MS = 86_400_000;

@@ -2,7 +2,7 @@
 
 import type { BrokerConfigName, BrokerValues } from "../config/table.ts";
 import { messageOf, UsageError } from "../core/errors.ts";
-import { TLS_VERSIONS, type TlsMaterial, type TlsVersion } from "../platform/tls.ts";
+import { TLS_VERSIONS, type TlsMaterial, type TlsVersion } from "../platform/network/tls.ts";
 import {
   type KeyWithChain,
   keyWithChain,

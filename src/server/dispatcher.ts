@@ -1,9 +1,9 @@
 /** Decodes a frame and calls its handler; later encodes the handler's result as a response. */
 
-import type { ByteReader, ByteWriter } from "../core/bytes.ts";
+import type { ByteReader, ByteWriter } from "../core/bytes/bytes.ts";
 import { DecodeError } from "../core/errors.ts";
-import { type Loop, runSteps } from "../core/runner.ts";
-import { isSteps, type Steps } from "../core/steps.ts";
+import { type Loop, runSteps } from "../core/work/runner.ts";
+import { isSteps, type Steps } from "../core/work/steps.ts";
 import { DiskError } from "../platform/disk.ts";
 import { type Codec, codecOf, isFlexible, stepwiseCodecOf } from "../protocol/codec.ts";
 import { ErrorCode } from "../protocol/error_codes.ts";
@@ -17,10 +17,10 @@ import { inRange } from "../protocol/versions.ts";
 import {
   type ConnectionInfo,
   type Handler,
+  type HandlerTable,
   NO_RESPONSE,
-  type Registry,
   type RequestContext,
-} from "./registry.ts";
+} from "./handlers.ts";
 
 /**
  * The pseudo-version of a raw SASL token. After SaslHandshake v0 (KIP-43), clients send tokens without a request
@@ -53,7 +53,7 @@ export interface Origin {
  * request, which closes the connection, as in Kafka.
  */
 export function dispatch(
-  registry: Registry,
+  apis: HandlerTable,
   reader: ByteReader,
   { connection, receivedMs, loop }: Origin,
 ): Dispatched {
@@ -63,7 +63,7 @@ export function dispatch(
   const apiVersion = reader.readInt16();
   const correlationId = reader.readInt32();
   reader.position = position;
-  const handler = registry.get(apiKey);
+  const handler = apis.get(apiKey);
   if (handler === undefined) throw new DecodeError(`read request: unsupported API key ${apiKey}`);
   if (!inRange(apiVersion, handler.versions)) return refuseVersion(handler, apiVersion, correlationId);
   const { request } = handler.api;

@@ -5,25 +5,30 @@
 
 import { assert } from "../core/assert.ts";
 import { BoundedLog } from "../core/bounded_log.ts";
-import type { ByteReader } from "../core/bytes.ts";
+import type { ByteReader } from "../core/bytes/bytes.ts";
 import { messageOf } from "../core/errors.ts";
 import type { Logger } from "../core/logger.ts";
-import { TurnGate } from "../core/turn_gate.ts";
-import type { Address, Connection, Listener, ListenOptions, Network } from "../platform/network.ts";
+import { TurnGate } from "../core/work/turn_gate.ts";
+import type { Address, Connection, Listener, ListenOptions, Network } from "../platform/network/network.ts";
 import type { Clock, Timer, Timers } from "../platform/platform.ts";
 import type { Principal } from "../security/principal.ts";
-import type { AcceptRate } from "./accept_rate.ts";
-import { type AdmissionLimits, admissionOf, FIRST_REQUEST_TIMEOUT_MS, isFromBroker } from "./admission.ts";
-import { BufferPool } from "./buffer_pool.ts";
-import type { ConnectionQuota } from "./connection_quota.ts";
-import { type ConnectionShared, ServerConnection } from "./connection.ts";
-import { FairTurns } from "./fair_turns.ts";
-import type { NameCertificate } from "./handshake.ts";
-import type { ListenerLogin } from "./login_gate.ts";
-import type { Registry } from "./registry.ts";
-import { RequestMemory } from "./request_memory.ts";
+import type { AcceptRate } from "./limits/accept_rate.ts";
+import {
+  type AdmissionLimits,
+  admissionOf,
+  FIRST_REQUEST_TIMEOUT_MS,
+  isFromBroker,
+} from "./limits/admission.ts";
+import { BufferPool } from "./connection/buffer_pool.ts";
+import type { ConnectionQuota } from "./limits/connection_quota.ts";
+import { type ConnectionShared, ServerConnection } from "./connection/connection.ts";
+import { FairTurns } from "./connection/fair_turns.ts";
+import type { NameCertificate } from "./access/handshake.ts";
+import type { ListenerLogin } from "./access/login_gate.ts";
+import type { HandlerTable } from "./handlers.ts";
+import { RequestMemory } from "./limits/request_memory.ts";
 import { ServerStats } from "./stats.ts";
-import { UnsentAnswers } from "./unsent_answers.ts";
+import { UnsentAnswers } from "./limits/unsent_answers.ts";
 
 /** The limits for clients, by Kafka's configs. */
 export interface ServerLimits extends AdmissionLimits {
@@ -117,11 +122,11 @@ export class Server {
   }
 
   /** Begins to serve the connections of a listener. */
-  serve(name: string, registry: Registry, options: ServeOptions = {}): void {
+  serve(name: string, apis: HandlerTable, options: ServeOptions = {}): void {
     if (options.unlimited === true) this.#unlimited.add(name);
     const { clock, timers, logger, limits } = this.#options;
     const shared: ConnectionShared = {
-      registry,
+      apis,
       login: options.login ?? null,
       name: options.name ?? null,
       clock,

@@ -1,8 +1,8 @@
 /** The exports of `sluice/stream`. */
 
 import { classes } from "./dsl/classes.ts";
-import { GroupedStream } from "./dsl/grouped_stream.ts";
-import { GroupedTable } from "./dsl/grouped_table.ts";
+import { GroupedStream } from "./dsl/groups/grouped_stream.ts";
+import { GroupedTable } from "./dsl/groups/grouped_table.ts";
 import { KStream } from "./dsl/kstream.ts";
 import { KTable } from "./dsl/ktable.ts";
 
@@ -11,9 +11,9 @@ Object.assign(classes, { KStream, KTable, GroupedStream, GroupedTable });
 export { globalTable, stream, table } from "./dsl/sources.ts";
 export { type ProcessorContext, store, windowStore } from "./dsl/processor.ts";
 export { untilTimeLimit, untilWindowCloses } from "./dsl/suppressed.ts";
-export { sessionWindowed, timeWindowed } from "./dsl/windowed_serde.ts";
-export { hopping, session, sliding, tumbling, unlimited, type Windowed } from "./dsl/windows.ts";
-export { schema, type Serde } from "./serde.ts";
+export { sessionWindowed, timeWindowed } from "./dsl/groups/windowed_serde.ts";
+export { hopping, session, sliding, tumbling, unlimited, type Windowed } from "./dsl/groups/windows.ts";
+export { schema, type Serde } from "./serdes/serde.ts";
 export {
   type QueriedStore,
   type RunningStream,

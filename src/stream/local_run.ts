@@ -1,10 +1,10 @@
 /** Runs a topology without a broker: with one partition of each topic, and a clock that the caller sets. */
 
-import { Deque } from "../core/deque.ts";
-import { GlobalTables } from "./global_tables.ts";
+import { Deque } from "../core/collections/deque.ts";
+import { GlobalTables } from "./task/global_tables.ts";
 import { copyOfRecord, type SinkRecord, type SourceRecord } from "./records.ts";
-import { type Failure, type LateRecord, type RecordProblem, Task } from "./task.ts";
-import { readersOf, type Topology } from "./topology.ts";
+import { type Failure, type LateRecord, type RecordProblem, Task } from "./task/task.ts";
+import { readersOf, type Topology } from "./graph/topology.ts";
 
 export interface LocalRunOptions {
   readonly wallMs: number;

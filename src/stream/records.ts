@@ -1,6 +1,6 @@
 /** The input and output records of a task. */
 
-import type { Long } from "../core/long.ts";
+import type { Long } from "../core/bytes/long.ts";
 
 export interface Header {
   readonly key: string;

@@ -1,8 +1,8 @@
 /** Runs a program inside another process, such as a web service. */
 
 import { checked } from "./dsl/options.ts";
-import type { Duration } from "./dsl/windows.ts";
-import { declared } from "./program.ts";
+import type { Duration } from "./dsl/groups/windows.ts";
+import { declared } from "./graph/program.ts";
 
 /** The options have the meaning of the flags of `sluice stream run`. */
 export interface StartOptions {

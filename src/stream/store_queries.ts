@@ -1,9 +1,9 @@
 /** Finds the rows of a store that a query asks for. */
 
 import { UsageError } from "../core/errors.ts";
-import type { KeyCodec } from "./stores/key_codec.ts";
+import type { KeyCodec } from "./stores/rows/key_codec.ts";
 import { KeyValueStore } from "./stores/key_value_store.ts";
-import { idOfNumber } from "./stores/ordered_ids.ts";
+import { idOfNumber } from "./stores/rows/ordered_ids.ts";
 import type { Store } from "./stores/store.ts";
 import { TimeStore } from "./stores/time_store.ts";
 import { VersionedStore } from "./stores/versioned_store.ts";

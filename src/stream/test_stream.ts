@@ -1,15 +1,15 @@
 /** Runs a program in a test: without a broker, and with a clock that the test sets. */
 
 import { UsageError } from "../core/errors.ts";
-import { addTo } from "../core/lists.ts";
+import { addTo } from "../core/collections/lists.ts";
 import { checked } from "./dsl/options.ts";
-import { type Duration, msOf } from "./dsl/windows.ts";
+import { type Duration, msOf } from "./dsl/groups/windows.ts";
 import { LocalRun } from "./local_run.ts";
-import { declared } from "./program.ts";
+import { declared } from "./graph/program.ts";
 import type { Header, SinkRecord } from "./records.ts";
-import type { Serdes } from "./serde.ts";
-import { topologyOf } from "./subtopologies.ts";
-import { serdesOfSource } from "./topology.ts";
+import type { Serdes } from "./serdes/serde.ts";
+import { topologyOf } from "./graph/subtopologies.ts";
+import { serdesOfSource } from "./graph/topology.ts";
 
 /** A record for a topic that the program reads. */
 export interface TestInput {

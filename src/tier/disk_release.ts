@@ -5,10 +5,10 @@
 
 import type { Logger } from "../core/logger.ts";
 import type { PartitionLog } from "../log/partition_log.ts";
-import { hasAllBatches } from "./listed_segments.ts";
-import { segmentKey, type TieredPartition } from "./object_keys.ts";
-import { type ObjectStore, StoreError } from "./object_store.ts";
-import type { SegmentInForce } from "./segments_in_force.ts";
+import { hasAllBatches } from "./catalogue/listed_segments.ts";
+import { segmentKey, type TieredPartition } from "./catalogue/object_keys.ts";
+import { type ObjectStore, StoreError } from "./store/object_store.ts";
+import type { SegmentInForce } from "./catalogue/segments_in_force.ts";
 
 export interface DiskReleaseParts {
   readonly store: ObjectStore;

@@ -4,9 +4,9 @@
  */
 
 import type { NodeId } from "../core/ids.ts";
-import { sum } from "../core/lists.ts";
+import { sum } from "../core/collections/lists.ts";
 import type { Logger } from "../core/logger.ts";
-import type { Long } from "../core/long.ts";
+import type { Long } from "../core/bytes/long.ts";
 import type { PartitionLog } from "../log/partition_log.ts";
 import { recordInBatches, type TimestampSearch } from "../log/read/list_offsets.ts";
 import type { RetentionClock } from "../log/retention/retention_clock.ts";
@@ -16,14 +16,14 @@ import { DiskRelease } from "./disk_release.ts";
 import { fieldsOfId } from "./history/history.ts";
 import { continueBehindStore, discardDiverging } from "./history/reconcile.ts";
 import { NotWriterError, type StoreRights } from "./history/store_rights.ts";
-import { ListingSchedule } from "./listing_schedule.ts";
-import { LOG, type TieredPartition } from "./object_keys.ts";
-import { DamagedObjectError, type ObjectStore, StoreError } from "./object_store.ts";
-import type { ReadMemory } from "./read_memory.ts";
+import { ListingSchedule } from "./catalogue/listing_schedule.ts";
+import { LOG, type TieredPartition } from "./catalogue/object_keys.ts";
+import { DamagedObjectError, type ObjectStore, StoreError } from "./store/object_store.ts";
+import type { ReadMemory } from "./read/read_memory.ts";
 import { recordLoss } from "./repair/accepted_loss.ts";
 import { StoreDamage, type TierState } from "./repair/store_damage.ts";
 import { copyNextSegment, uncopiedSegments } from "./segment_copier.ts";
-import type { SegmentEntry } from "./segment_manifest.ts";
+import type { SegmentEntry } from "./catalogue/segment_manifest.ts";
 import {
   ANY_LINEAGE,
   gapsIn,
@@ -32,13 +32,13 @@ import {
   type SegmentInForce,
   segmentsInForce,
   storedUpTo,
-} from "./segments_in_force.ts";
-import type { SegmentFault } from "./stored_indexes.ts";
-import { StoredSegments } from "./stored_segments.ts";
-import { StretchLoader } from "./stretch_loader.ts";
+} from "./catalogue/segments_in_force.ts";
+import type { SegmentFault } from "./read/stored_indexes.ts";
+import { StoredSegments } from "./catalogue/stored_segments.ts";
+import { StretchLoader } from "./read/stretch_loader.ts";
 import { retainedFrom, sizeOf } from "./tier_retention.ts";
 import type { TierTimes } from "./tier_times.ts";
-import { TieredReads } from "./tiered_reads.ts";
+import { TieredReads } from "./read/tiered_reads.ts";
 
 /** While a partition copies a backlog, its summary is stored at this interval. */
 const SUMMARY_INTERVAL_MS = 5_000;

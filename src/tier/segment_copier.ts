@@ -1,16 +1,16 @@
 /** Chooses the next closed segment of a leader's log, and copies it when it is due. */
 
 import type { NodeId } from "../core/ids.ts";
-import { sum } from "../core/lists.ts";
+import { sum } from "../core/collections/lists.ts";
 import type { PartitionLog } from "../log/partition_log.ts";
 import { writtenMs } from "../log/retention/retention.ts";
-import type { Segment } from "../log/segment.ts";
-import type { TieredPartition } from "./object_keys.ts";
-import { StoreError } from "./object_store.ts";
-import { type RemovalParts, removeSegment } from "./removal.ts";
+import type { Segment } from "../log/segments/segment.ts";
+import type { TieredPartition } from "./catalogue/object_keys.ts";
+import { StoreError } from "./store/object_store.ts";
+import { type RemovalParts, removeSegment } from "./catalogue/removal.ts";
 import { copySegment } from "./segment_copy.ts";
-import type { TieredSegment } from "./segment_manifest.ts";
-import type { StoredSegments } from "./stored_segments.ts";
+import type { TieredSegment } from "./catalogue/segment_manifest.ts";
+import type { StoredSegments } from "./catalogue/stored_segments.ts";
 
 export interface CopierParts extends RemovalParts {
   readonly partition: TieredPartition;

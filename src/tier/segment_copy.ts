@@ -2,24 +2,29 @@
  * Copies a closed segment of a log to a store, in Kafka's file formats: the batches, the indexes, then the manifest.
  */
 
-import { concatenate } from "../core/bytes.ts";
+import { concatenate } from "../core/bytes/bytes.ts";
 import type { NodeId, Uuid } from "../core/ids.ts";
-import { runSteps } from "../core/runner.ts";
-import { readIfPresent } from "../log/checkpoint_file.ts";
-import { LOG_SUFFIX, offsetPath, SNAPSHOT_SUFFIX } from "../log/file_names.ts";
-import { LeaderEpochCache } from "../log/leader_epoch_cache.ts";
+import { runSteps } from "../core/work/runner.ts";
+import { readIfPresent } from "../log/files/checkpoint_file.ts";
+import { LOG_SUFFIX, offsetPath, SNAPSHOT_SUFFIX } from "../log/files/file_names.ts";
+import { LeaderEpochCache } from "../log/files/leader_epoch_cache.ts";
 import type { PartitionLog } from "../log/partition_log.ts";
 import { abortedTransactions } from "../log/producers/aborted_transactions.ts";
 import { ProducerSnapshotWriter } from "../log/producers/producer_snapshot.ts";
 import { checkSegment, firstDamage } from "../log/damage/segment_check.ts";
 import { newestMs } from "../log/retention/retention.ts";
-import type { Segment } from "../log/segment.ts";
-import { TxnIndex } from "../log/txn_index.ts";
+import type { Segment } from "../log/segments/segment.ts";
+import { TxnIndex } from "../log/segments/txn_index.ts";
 import type { DiskFile } from "../platform/disk.ts";
-import { crc32c } from "../records/crc32c.ts";
-import { INDEXES, LOG, MANIFEST, segmentKey, type TieredPartition } from "./object_keys.ts";
-import { contentOf, type ObjectStore, StoreError } from "./object_store.ts";
-import { encodeManifest, INDEX_PARTS, type IndexRanges, type TieredSegment } from "./segment_manifest.ts";
+import { crc32c } from "../records/checksums/crc32c.ts";
+import { INDEXES, LOG, MANIFEST, segmentKey, type TieredPartition } from "./catalogue/object_keys.ts";
+import { contentOf, type ObjectStore, StoreError } from "./store/object_store.ts";
+import {
+  encodeManifest,
+  INDEX_PARTS,
+  type IndexRanges,
+  type TieredSegment,
+} from "./catalogue/segment_manifest.ts";
 
 export interface SegmentCopy {
   readonly log: PartitionLog;

@@ -3,7 +3,7 @@
 import type { Uuid } from "../core/ids.ts";
 import { mergeDiscards, readDiscards, startOfMarkers, withoutDiscarded } from "./history/discards.ts";
 import type { History } from "./history/history.ts";
-import { isCutShort } from "./listed_segments.ts";
+import { isCutShort } from "./catalogue/listed_segments.ts";
 import {
   baseOffsetOf,
   LOG,
@@ -13,19 +13,19 @@ import {
   stemOf,
   SUMMARY,
   type TieredPartition,
-} from "./object_keys.ts";
-import type { ObjectStore, StoredObject } from "./object_store.ts";
-import { type PartitionObjects, sortObjects } from "./partition_objects.ts";
-import { type Manifests, readManifests } from "./read_manifests.ts";
-import type { SegmentEntry, TieredSegment } from "./segment_manifest.ts";
-import { isLedByKafka, readSummary } from "./segment_summary.ts";
+} from "./catalogue/object_keys.ts";
+import type { ObjectStore, StoredObject } from "./store/object_store.ts";
+import { type PartitionObjects, sortObjects } from "./catalogue/partition_objects.ts";
+import { type Manifests, readManifests } from "./catalogue/read_manifests.ts";
+import type { SegmentEntry, TieredSegment } from "./catalogue/segment_manifest.ts";
+import { isLedByKafka, readSummary } from "./catalogue/segment_summary.ts";
 import {
   ANY_LINEAGE,
   gapsIn,
   type OffsetRange,
   type SegmentInForce,
   segmentsInForce,
-} from "./segments_in_force.ts";
+} from "./catalogue/segments_in_force.ts";
 
 export interface StoredPartition extends Manifests {
   readonly topic: string;

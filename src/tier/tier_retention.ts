@@ -1,10 +1,10 @@
 /** Retention of a partition with remote storage: over the store and the disk together. */
 
-import { sum } from "../core/lists.ts";
+import { sum } from "../core/collections/lists.ts";
 import type { PartitionLog } from "../log/partition_log.ts";
 import { newestMs } from "../log/retention/retention.ts";
 import type { RetentionClock } from "../log/retention/retention_clock.ts";
-import type { SegmentInForce } from "./segments_in_force.ts";
+import type { SegmentInForce } from "./catalogue/segments_in_force.ts";
 
 /** The offset behind the last of the oldest segments that retention gives up; 0 for none. */
 export async function retainedFrom(

@@ -1,6 +1,6 @@
 /** What can be done to a cluster, and taken back. Which and when follows from a seed. */
 
-import { electLeaders } from "../../src/client/admin/elections.ts";
+import { electLeaders } from "../../src/client/admin/moves/elections.ts";
 import { listTopics } from "../../src/client/admin/topics.ts";
 import type { Prng } from "../../src/core/prng.ts";
 import { overviewOf } from "../harness/cluster_state.ts";

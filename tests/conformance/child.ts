@@ -1,6 +1,6 @@
 /** A small program over the adapter of whatever runtime starts it: what the tests of processes and locks talk to. */
 
-import { encodeUtf8 } from "../../src/core/bytes.ts";
+import { encodeUtf8 } from "../../src/core/bytes/bytes.ts";
 import { currentPlatform, currentProcess } from "../../src/platform/adapters/current.ts";
 import { DiskError } from "../../src/platform/disk.ts";
 import { BrokenPipeError, type Process } from "../../src/platform/process.ts";

@@ -1,9 +1,9 @@
 /** The conformance suite against the Deno adapter, the node adapter on Deno's node:*, and the in-process network. */
 
-import { denoPlatform } from "../../src/platform/adapters/deno.ts";
-import { nodePlatform } from "../../src/platform/adapters/node.ts";
-import { composeNetworks } from "../../src/platform/compose_networks.ts";
-import { MemoryNetwork } from "../../src/platform/memory_network.ts";
+import { denoPlatform } from "../../src/platform/adapters/deno/deno.ts";
+import { nodePlatform } from "../../src/platform/adapters/node/node.ts";
+import { composeNetworks } from "../../src/platform/network/compose_networks.ts";
+import { MemoryNetwork } from "../../src/platform/network/memory_network.ts";
 import type { Platform } from "../../src/platform/platform.ts";
 import { Prng } from "../../src/core/prng.ts";
 import { canRun, type Subject } from "./case.ts";

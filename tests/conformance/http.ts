@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { Prng } from "../../src/core/prng.ts";
 import type { HttpHandler, HttpServer, ReceivedAnswer } from "../../src/platform/http.ts";
-import type { Address } from "../../src/platform/network.ts";
+import type { Address } from "../../src/platform/network/network.ts";
 import { bytesOf, type Case, failsOnNetwork, type Subject } from "./case.ts";
 
 function serve({ platform, host }: Subject, handler: HttpHandler): Promise<HttpServer> {

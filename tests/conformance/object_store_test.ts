@@ -2,9 +2,9 @@
 
 import assert from "node:assert/strict";
 import { Buffer } from "node:buffer";
-import { denoPlatform } from "../../src/platform/adapters/deno.ts";
-import { FolderStore } from "../../src/tier/folder_store.ts";
-import { contentOf, type ObjectStore, StoreError } from "../../src/tier/object_store.ts";
+import { denoPlatform } from "../../src/platform/adapters/deno/deno.ts";
+import { FolderStore } from "../../src/tier/store/folder_store.ts";
+import { contentOf, type ObjectStore, StoreError } from "../../src/tier/store/object_store.ts";
 import { temporaryDirectory } from "../harness/broker.ts";
 import { damaged, element, mockBucket } from "../harness/bucket_mock.ts";
 import { bucketServices } from "../harness/bucket_services.ts";

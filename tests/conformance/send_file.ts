@@ -4,7 +4,7 @@ import assert from "node:assert/strict";
 import { Buffer } from "node:buffer";
 import { Prng } from "../../src/core/prng.ts";
 import type { DiskFile } from "../../src/platform/disk.ts";
-import type { Connection, FileRange } from "../../src/platform/network.ts";
+import type { Connection, FileRange } from "../../src/platform/network/network.ts";
 import { bytesOf, type Case, failsOnNetwork, type Subject, textOf } from "./case.ts";
 
 interface Sending {

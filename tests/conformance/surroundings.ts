@@ -1,6 +1,6 @@
 /** What the suite needs of the machine and no interface gives: a peer that never answers, a disk that is full. */
 
-import type { Address } from "../../src/platform/network.ts";
+import type { Address } from "../../src/platform/network/network.ts";
 
 /**
  * An address where connection attempts wait for ever: a listener with the shortest queue, filled by connections that

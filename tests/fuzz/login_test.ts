@@ -5,7 +5,7 @@
 
 import assert from "node:assert/strict";
 import { Prng } from "../../src/core/prng.ts";
-import { denoPlatform } from "../../src/platform/adapters/deno.ts";
+import { denoPlatform } from "../../src/platform/adapters/deno/deno.ts";
 import { heartbeat } from "../../src/protocol/messages/12_heartbeat.ts";
 import { saslHandshake } from "../../src/protocol/messages/17_sasl_handshake.ts";
 import { apiVersions } from "../../src/protocol/messages/18_api_versions.ts";

@@ -5,7 +5,7 @@
  */
 
 import assert from "node:assert/strict";
-import { ByteReader, ByteWriter } from "../../src/core/bytes.ts";
+import { ByteReader, ByteWriter } from "../../src/core/bytes/bytes.ts";
 import { DecodeError } from "../../src/core/errors.ts";
 import { Prng } from "../../src/core/prng.ts";
 import { codecOf, isFlexible } from "../../src/protocol/codec.ts";
@@ -13,7 +13,7 @@ import { requestHeader, responseHeader } from "../../src/protocol/header.ts";
 import { apiByKey, apis } from "../../src/protocol/messages/index.ts";
 import type { Message } from "../../src/protocol/schema.ts";
 import { dispatch } from "../../src/server/dispatcher.ts";
-import { type ConnectionInfo, type Handler, NO_RESPONSE, Registry } from "../../src/server/registry.ts";
+import { type ConnectionInfo, type Handler, HandlerTable, NO_RESPONSE } from "../../src/server/handlers.ts";
 import { goldenExchanges } from "../harness/golden_frames.ts";
 import { damagedBytes } from "../harness/mutate.ts";
 
@@ -92,7 +92,7 @@ Deno.test(`fuzz: the dispatcher answers damaged frames with a handler's call or 
       return NO_RESPONSE;
     },
   }));
-  const registry = new Registry(handlers);
+  const table = new HandlerTable(handlers);
   const connection = {} as ConnectionInfo;
   const loop = { clock: { monotonicMs: () => 0 }, timers: { yield: () => Promise.resolve() } };
   const random = new Prng(seed);
@@ -102,7 +102,7 @@ Deno.test(`fuzz: the dispatcher answers damaged frames with a handler's call or 
       const bytes = damagedBytes(request, random);
       const before = calls;
       try {
-        dispatch(registry, new ByteReader(bytes), { connection, receivedMs: 0, loop });
+        dispatch(table, new ByteReader(bytes), { connection, receivedMs: 0, loop });
       } catch (error) {
         if (!(error instanceof DecodeError)) throw error;
         refused++;

@@ -7,8 +7,8 @@
 import assert from "node:assert/strict";
 import { DecodeError } from "../../src/core/errors.ts";
 import { Prng } from "../../src/core/prng.ts";
-import { BufferPool } from "../../src/server/buffer_pool.ts";
-import { ReceiveBuffer } from "../../src/server/receive_buffer.ts";
+import { BufferPool } from "../../src/server/connection/buffer_pool.ts";
+import { ReceiveBuffer } from "../../src/server/connection/receive_buffer.ts";
 
 const seed = Number(Deno.env.get("SLUICE_FUZZ_SEED") ?? 20260101);
 const MAX_FRAME_BYTES = 8 * 1024 * 1024;

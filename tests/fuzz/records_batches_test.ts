@@ -6,7 +6,7 @@
 import assert from "node:assert/strict";
 import fc from "fast-check";
 import { DecodeError } from "../../src/core/errors.ts";
-import { toLong } from "../../src/core/long.ts";
+import { toLong } from "../../src/core/bytes/long.ts";
 import {
   ATTRIBUTES_AT,
   BATCH_HEADER_BYTES,

@@ -6,8 +6,8 @@
 
 import assert from "node:assert/strict";
 import { Prng } from "../../src/core/prng.ts";
-import { encodeUtf8, textOf } from "../../src/core/utf8.ts";
-import { visible } from "../../src/core/visible.ts";
+import { encodeUtf8, textOf } from "../../src/core/bytes/utf8.ts";
+import { visible } from "../../src/core/text/visible.ts";
 import { currentPlatform } from "../../src/platform/adapters/current.ts";
 import { Fence } from "../../src/registry/fence/fence.ts";
 import { FencedSchema } from "../../src/registry/fence/fenced_schema.ts";

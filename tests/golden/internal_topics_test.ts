@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { Buffer } from "node:buffer";
-import { ByteReader, ByteWriter } from "../../src/core/bytes.ts";
+import { ByteReader, ByteWriter } from "../../src/core/bytes/bytes.ts";
 import { codecOf } from "../../src/protocol/codec.ts";
 import type { Message } from "../../src/protocol/schema.ts";
 import { declaredMessages } from "./declared_messages.ts";

@@ -3,7 +3,7 @@
 
 import assert from "node:assert/strict";
 import { Buffer } from "node:buffer";
-import { nearestLong } from "../../src/core/long.ts";
+import { nearestLong } from "../../src/core/bytes/long.ts";
 import type { Field, Fields } from "../../src/protocol/schema.ts";
 
 /** JSON as Kafka writes it. */

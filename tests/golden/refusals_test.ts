@@ -2,15 +2,15 @@
 
 import assert from "node:assert/strict";
 import { Buffer } from "node:buffer";
-import { ByteReader, ByteWriter } from "../../src/core/bytes.ts";
-import { denoPlatform } from "../../src/platform/adapters/deno.ts";
+import { ByteReader, ByteWriter } from "../../src/core/bytes/bytes.ts";
+import { denoPlatform } from "../../src/platform/adapters/deno/deno.ts";
 import { codecOf } from "../../src/protocol/codec.ts";
 import { ErrorCode } from "../../src/protocol/error_codes.ts";
 import { apis } from "../../src/protocol/messages/index.ts";
 import { errorVisitorOf } from "../../src/protocol/response_errors.ts";
 import type { Api } from "../../src/protocol/schema.ts";
 import { dispatch } from "../../src/server/dispatcher.ts";
-import { type ConnectionInfo, handler, Registry } from "../../src/server/registry.ts";
+import { type ConnectionInfo, handler, HandlerTable } from "../../src/server/handlers.ts";
 import { encodeRequest } from "../harness/wire.ts";
 
 interface Refusal {
@@ -43,7 +43,7 @@ function answerOf(api: Api, version: number, request: Uint8Array): Uint8Array {
   const frame = encodeRequest(api, version, codecOf(api.request, version).decode(new ByteReader(request)));
   const connection = { survives: () => true } as Partial<ConnectionInfo> as ConnectionInfo;
   const origin = { connection, receivedMs: 0, loop: denoPlatform() };
-  const { result } = dispatch(new Registry([broken]), new ByteReader(frame), origin);
+  const { result } = dispatch(new HandlerTable([broken]), new ByteReader(frame), origin);
   const response = new ByteWriter();
   codecOf(api.response, version).encode(response, result as never);
   return response.toBytes();

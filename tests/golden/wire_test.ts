@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { Buffer } from "node:buffer";
-import { ByteReader, ByteWriter } from "../../src/core/bytes.ts";
+import { ByteReader, ByteWriter } from "../../src/core/bytes/bytes.ts";
 import { codecOf, isFlexible } from "../../src/protocol/codec.ts";
 import { requestHeader, responseHeader } from "../../src/protocol/header.ts";
 import { apiByKey, apis } from "../../src/protocol/messages/index.ts";

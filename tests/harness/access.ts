@@ -2,8 +2,8 @@
 
 import { BrokerConfig } from "../../src/config/broker_config.ts";
 import { silentLogger } from "../../src/core/logger.ts";
-import { Access } from "../../src/server/access.ts";
-import { ClientQuotas } from "../../src/server/client_quotas.ts";
+import { Access } from "../../src/server/access/access.ts";
+import { ClientQuotas } from "../../src/server/limits/client_quotas.ts";
 
 const config = BrokerConfig.of({});
 const clock = { monotonicMs: () => 0 };

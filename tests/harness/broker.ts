@@ -5,9 +5,9 @@
  * how the tests themselves are checked against Apache Kafka.
  */
 
-import { freePort } from "../../scripts/free_ports.ts";
-import { parseAddress } from "../../src/platform/address.ts";
-import type { Address } from "../../src/platform/network.ts";
+import { freePort } from "../../scripts/testing/free_ports.ts";
+import { parseAddress } from "../../src/platform/network/address.ts";
+import type { Address } from "../../src/platform/network/network.ts";
 import { sluiceProgram } from "./sluice_command.ts";
 
 /** How a broker is started. */

@@ -1,7 +1,7 @@
 /** The bucket `archive` in memory, on this machine. A {@link Difference} makes it behave as another service does. */
 
 import { createHash } from "node:crypto";
-import { concatenate } from "../../src/core/bytes.ts";
+import { concatenate } from "../../src/core/bytes/bytes.ts";
 
 export interface BucketRequest {
   readonly method: string;

@@ -2,8 +2,8 @@
 
 import { Cluster, type ClusterOptions } from "../../src/client/cluster.ts";
 import { silentLogger } from "../../src/core/logger.ts";
-import { denoPlatform } from "../../src/platform/adapters/deno.ts";
-import type { Address } from "../../src/platform/network.ts";
+import { denoPlatform } from "../../src/platform/adapters/deno/deno.ts";
+import type { Address } from "../../src/platform/network/network.ts";
 
 /** Closed with `using`. */
 export function clientOf(

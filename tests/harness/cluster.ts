@@ -3,13 +3,13 @@
  * data and port; whatever happens in a test, no process and no data is left.
  */
 
-import { freePorts } from "../../scripts/free_ports.ts";
+import { freePorts } from "../../scripts/testing/free_ports.ts";
 import { describeQuorum } from "../../src/client/admin/quorum.ts";
 import { Cluster } from "../../src/client/cluster.ts";
 import { VERSION } from "../../src/core/version.ts";
 import { silentLogger } from "../../src/core/logger.ts";
-import { denoPlatform } from "../../src/platform/adapters/deno.ts";
-import type { Address } from "../../src/platform/network.ts";
+import { denoPlatform } from "../../src/platform/adapters/deno/deno.ts";
+import type { Address } from "../../src/platform/network/network.ts";
 import { bootstrapOf, type BrokerOptions, BrokerProcess } from "./broker.ts";
 import { becomes } from "./eventually.ts";
 import type { Secured } from "./secured.ts";

@@ -1,6 +1,6 @@
 /** Nodes that gossip over a network that loses, delays and cuts, under virtual time: only the pure part runs. */
 
-import { Heap } from "../../src/core/heap.ts";
+import { Heap } from "../../src/core/collections/heap.ts";
 import { type NodeId, nodeId } from "../../src/core/ids.ts";
 import { Prng } from "../../src/core/prng.ts";
 import { Gossip } from "../../src/gossip/gossip.ts";

@@ -1,7 +1,7 @@
 /** A member of a group by hand: every step of the protocol is one call, and any code may come back. */
 
 import { encodeAssignment, encodeSubscription } from "../../src/client/group/consumer_protocol.ts";
-import type { Long } from "../../src/core/long.ts";
+import type { Long } from "../../src/core/bytes/long.ts";
 import { errorInfo } from "../../src/protocol/error_codes.ts";
 import { offsetCommit } from "../../src/protocol/messages/08_offset_commit.ts";
 import { offsetFetch } from "../../src/protocol/messages/09_offset_fetch.ts";
@@ -11,7 +11,7 @@ import { heartbeat } from "../../src/protocol/messages/12_heartbeat.ts";
 import { leaveGroup } from "../../src/protocol/messages/13_leave_group.ts";
 import { syncGroup } from "../../src/protocol/messages/14_sync_group.ts";
 import type { Decoded, Encodable } from "../../src/protocol/schema.ts";
-import type { Address } from "../../src/platform/network.ts";
+import type { Address } from "../../src/platform/network/network.ts";
 import { WireClient } from "./wire.ts";
 import { until } from "./eventually.ts";
 

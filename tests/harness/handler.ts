@@ -1,8 +1,8 @@
 /** Calls handlers without a server. */
 
-import { type Loop, runSteps } from "../../src/core/runner.ts";
-import { outcomeOf } from "../../src/core/steps.ts";
-import type { Handler } from "../../src/server/registry.ts";
+import { type Loop, runSteps } from "../../src/core/work/runner.ts";
+import { outcomeOf } from "../../src/core/work/steps.ts";
+import type { Handler } from "../../src/server/handlers.ts";
 
 /** Time stands still, so that steps take one turn however slow the machine is. */
 const still: Loop = { clock: { monotonicMs: () => 0 }, timers: { yield: () => Promise.resolve() } };

@@ -3,10 +3,10 @@
  * be durable is there, what is there is a prefix of what was written, and opening again changes nothing.
  */
 
-import type { Long } from "../../src/core/long.ts";
+import type { Long } from "../../src/core/bytes/long.ts";
 import assert from "node:assert/strict";
 import { Prng } from "../../src/core/prng.ts";
-import { ZERO_UUID } from "../../src/core/uuid.ts";
+import { ZERO_UUID } from "../../src/core/bytes/uuid.ts";
 import type { LogConfig } from "../../src/log/log_config.ts";
 import { LogManager } from "../../src/log/log_manager.ts";
 import type { PartitionLog } from "../../src/log/partition_log.ts";

@@ -1,10 +1,10 @@
 /** What tests of the log layer share: a platform whose time is set by hand, batches, and reading a log to its end. */
 
 import assert from "node:assert/strict";
-import type { BytesSource } from "../../src/core/bytes.ts";
-import { encodeUtf8 } from "../../src/core/bytes.ts";
+import type { BytesSource } from "../../src/core/bytes/bytes.ts";
+import { encodeUtf8 } from "../../src/core/bytes/bytes.ts";
 import { Prng } from "../../src/core/prng.ts";
-import type { Appended, AppendResult } from "../../src/log/append_result.ts";
+import type { Appended, AppendResult } from "../../src/log/append/append_result.ts";
 import { defaultLogConfig, type LogConfig } from "../../src/log/log_config.ts";
 import { createLogContext, type LogContextOptions, type LogEvent } from "../../src/log/log_context.ts";
 import type { PartitionLog } from "../../src/log/partition_log.ts";

@@ -1,13 +1,13 @@
 /** A server in memory whose only listener asks for a login: alice's, whose password is "secret". */
 
 import { silentLogger } from "../../src/core/logger.ts";
-import { denoPlatform } from "../../src/platform/adapters/deno.ts";
-import { MemoryNetwork } from "../../src/platform/memory_network.ts";
-import type { Connection } from "../../src/platform/network.ts";
+import { denoPlatform } from "../../src/platform/adapters/deno/deno.ts";
+import { MemoryNetwork } from "../../src/platform/network/memory_network.ts";
+import type { Connection } from "../../src/platform/network/network.ts";
 import { heartbeat } from "../../src/protocol/messages/12_heartbeat.ts";
 import { plainExchange } from "../../src/security/sasl/plain.ts";
-import { registryWithApiVersions } from "../../src/server/api_versions.ts";
-import { handler } from "../../src/server/registry.ts";
+import { handlerTable } from "../../src/server/shared_apis/api_versions.ts";
+import { handler } from "../../src/server/handlers.ts";
 import { Server } from "../../src/server/server.ts";
 
 export interface LoginServer {
@@ -35,7 +35,7 @@ export function startLoginServer(maxSessionMs = () => 0): LoginServer {
     return { errorCode: 0 };
   });
   const features = () => ({ supported: [], finalized: new Map<string, number>(), finalizedEpoch: -1 });
-  server.serve("TEST", registryWithApiVersions([echo], features), {
+  server.serve("TEST", handlerTable([echo], features), {
     login: {
       mechanisms: ["PLAIN"],
       maxTokenBytes: 4_096,

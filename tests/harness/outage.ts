@@ -1,6 +1,6 @@
 /** How long clients are kept from their partitions: for tests and measurements that take a node of a cluster away. */
 
-import { electLeaders } from "../../src/client/admin/elections.ts";
+import { electLeaders } from "../../src/client/admin/moves/elections.ts";
 import { createTopics, listTopics } from "../../src/client/admin/topics.ts";
 import type { Cluster } from "../../src/client/cluster.ts";
 import { metadata } from "../../src/protocol/messages/03_metadata.ts";

@@ -2,8 +2,8 @@
 
 import { admissionOf } from "../../src/broker/produce/admission.ts";
 import { BrokerConfig } from "../../src/config/broker_config.ts";
-import { Partition } from "../../src/broker/partition.ts";
-import type { PartitionContext } from "../../src/broker/partition_context.ts";
+import { Partition } from "../../src/broker/replica/partition.ts";
+import type { PartitionContext } from "../../src/broker/replica/partition_context.ts";
 import { BrokerCounters } from "../../src/metrics/traffic.ts";
 import { type LeaderEpoch, type NodeId, nodeId, type Uuid } from "../../src/core/ids.ts";
 import type { LogConfig } from "../../src/log/log_config.ts";

@@ -5,7 +5,7 @@ import { fetch } from "../../src/protocol/messages/01_fetch.ts";
 import { listOffsets } from "../../src/protocol/messages/02_list_offsets.ts";
 import { metadata } from "../../src/protocol/messages/03_metadata.ts";
 import { produce } from "../../src/protocol/messages/00_produce.ts";
-import { AlterOperation } from "../../src/config/alter.ts";
+import { AlterOperation } from "../../src/config/changes/alter.ts";
 import { ConfigResourceType } from "../../src/metadata/image.ts";
 import { incrementalAlterConfigs } from "../../src/protocol/messages/44_incremental_alter_configs.ts";
 import { createTopics } from "../../src/protocol/messages/19_create_topics.ts";

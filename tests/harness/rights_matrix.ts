@@ -3,7 +3,7 @@
  * rights decide about: error codes, the names that are told, and authorized operations.
  */
 
-import type { Address } from "../../src/platform/network.ts";
+import type { Address } from "../../src/platform/network/network.ts";
 import { metadata } from "../../src/protocol/messages/03_metadata.ts";
 import { offsetCommit } from "../../src/protocol/messages/08_offset_commit.ts";
 import { offsetFetch } from "../../src/protocol/messages/09_offset_fetch.ts";

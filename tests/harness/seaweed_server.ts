@@ -1,7 +1,7 @@
 /** SeaweedFS with the bucket `archive`, where SLUICE_SEAWEEDFS names its program. It binds and asks this machine only. */
 
 import { rmSync } from "node:fs";
-import { freePorts } from "../../scripts/free_ports.ts";
+import { freePorts } from "../../scripts/testing/free_ports.ts";
 import { temporaryDirectory } from "./broker.ts";
 import { until } from "./eventually.ts";
 import { S3_KEYS, sendSigned } from "./s3_server.ts";

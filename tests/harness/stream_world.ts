@@ -5,13 +5,13 @@ import type { Cluster } from "../../src/client/cluster.ts";
 import { fetchOnce } from "../../src/client/consumer/fetch_once.ts";
 import { findOffsets, LATEST } from "../../src/client/offsets.ts";
 import { Producer } from "../../src/client/producer/producer.ts";
-import { encodeUtf8, textOf } from "../../src/core/bytes.ts";
+import { encodeUtf8, textOf } from "../../src/core/bytes/bytes.ts";
 import { type Logger, silentLogger } from "../../src/core/logger.ts";
-import type { Address } from "../../src/platform/network.ts";
-import { declared } from "../../src/stream/program.ts";
+import type { Address } from "../../src/platform/network/network.ts";
+import { declared } from "../../src/stream/graph/program.ts";
 import { StreamInstance } from "../../src/stream/runtime/instance.ts";
 import type { StreamOptions } from "../../src/stream/runtime/options.ts";
-import { topologyOf } from "../../src/stream/subtopologies.ts";
+import { topologyOf } from "../../src/stream/graph/subtopologies.ts";
 import { clientOf } from "./client.ts";
 
 /** A record as tests write it: its key and value as text. */

@@ -1,7 +1,7 @@
 /** The wire protocol by hand: any request at any version, frames of any bytes, and what comes back. */
 
-import { ByteReader, ByteWriter } from "../../src/core/bytes.ts";
-import type { Address } from "../../src/platform/network.ts";
+import { ByteReader, ByteWriter } from "../../src/core/bytes/bytes.ts";
+import type { Address } from "../../src/platform/network/network.ts";
 import { codecOf, isFlexible } from "../../src/protocol/codec.ts";
 import { requestHeader } from "../../src/protocol/header.ts";
 import { apiVersions } from "../../src/protocol/messages/18_api_versions.ts";

@@ -1,7 +1,7 @@
 /** The input forms of `sluice produce`, patterns of topics, contexts, and files as people save them. */
 
 import assert from "node:assert/strict";
-import { loadConfig } from "../../src/config/load.ts";
+import { loadConfig } from "../../src/config/sources/load.ts";
 import { bootstrapOf, sharedBroker, temporaryDirectory } from "../harness/broker.ts";
 import { type CommandOptions, runCommand } from "../harness/command.ts";
 

@@ -1,14 +1,14 @@
 /** Commands log in with the token of Amazon MSK, and with that of a script, at a mock that notes the tokens. */
 
 import assert from "node:assert/strict";
-import { mskLogin, mskToken } from "../../src/cli/msk_login.ts";
+import { mskLogin, mskToken } from "../../src/cli/shared/connection/msk_login.ts";
 import { ClientConfig } from "../../src/config/client_config.ts";
 import { silentLogger } from "../../src/core/logger.ts";
-import { denoPlatform } from "../../src/platform/adapters/deno.ts";
+import { denoPlatform } from "../../src/platform/adapters/deno/deno.ts";
 import { metadata } from "../../src/protocol/messages/03_metadata.ts";
-import { oauthBearerExchange } from "../../src/security/sasl/oauth_bearer.ts";
-import { registryWithApiVersions } from "../../src/server/api_versions.ts";
-import { handler } from "../../src/server/registry.ts";
+import { oauthBearerExchange } from "../../src/security/sasl/oauth/oauth_bearer.ts";
+import { handlerTable } from "../../src/server/shared_apis/api_versions.ts";
+import { handler } from "../../src/server/handlers.ts";
 import { Server } from "../../src/server/server.ts";
 import { bootstrapOf, temporaryDirectory } from "../harness/broker.ts";
 import { runCommand } from "../harness/command.ts";
@@ -37,7 +37,7 @@ async function loginWith(configs: readonly string[], env: Readonly<Record<string
   };
   server.serve(
     "MOCK",
-    registryWithApiVersions([handler(metadata, () => ({ brokers: [], topics: [] }))], features),
+    handlerTable([handler(metadata, () => ({ brokers: [], topics: [] }))], features),
     {
       login: {
         mechanisms: ["OAUTHBEARER"],

@@ -1,10 +1,10 @@
 /** `sluice/client` against Sluice. tests/interop/console/kafka_test.ts runs the common cases against Apache Kafka. */
 
 import assert from "node:assert/strict";
-import { GroupConsumer } from "../../src/client/group/group_consumer.ts";
+import { GroupConsumer } from "../../src/client/group/member/group_consumer.ts";
 import { connect } from "../../src/package/client/client.ts";
 import type { ConnectOptions } from "../../src/package/client/index.d.cts";
-import { freePort } from "../../scripts/free_ports.ts";
+import { freePort } from "../../scripts/testing/free_ports.ts";
 import { bootstrapOf, sharedBroker, startBroker, temporaryDirectory } from "../harness/broker.ts";
 import { clientOf } from "../harness/client.ts";
 import { startCluster } from "../harness/cluster.ts";

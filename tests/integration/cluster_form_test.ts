@@ -4,7 +4,7 @@
  */
 
 import assert from "node:assert/strict";
-import { freePorts } from "../../scripts/free_ports.ts";
+import { freePorts } from "../../scripts/testing/free_ports.ts";
 import { bootstrapOf, startBroker, StartFailure } from "../harness/broker.ts";
 import { startCluster, type TestCluster } from "../harness/cluster.ts";
 import { runCommand } from "../harness/command.ts";

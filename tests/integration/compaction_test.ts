@@ -1,7 +1,7 @@
 /** Compacted topics of a real broker: the last record of each key stays, also over restarts, and offsets do. */
 
 import assert from "node:assert/strict";
-import { decodeUtf8 } from "../../src/core/bytes.ts";
+import { decodeUtf8 } from "../../src/core/bytes/bytes.ts";
 import { ErrorCode } from "../../src/protocol/error_codes.ts";
 import { batch } from "../harness/batches.ts";
 import { type BrokerProcess, startBroker } from "../harness/broker.ts";

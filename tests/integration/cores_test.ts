@@ -9,7 +9,7 @@ import {
   startBroker,
   temporaryDirectory,
 } from "../harness/broker.ts";
-import { freePort } from "../../scripts/free_ports.ts";
+import { freePort } from "../../scripts/testing/free_ports.ts";
 import { patientKafkaJs } from "../harness/patient_clients.ts";
 import { overviewOf } from "../harness/cluster_state.ts";
 import { becomes, eventually } from "../harness/eventually.ts";

@@ -1,7 +1,7 @@
 /** `sluice dashboard`: contexts, --read-only, schemas, and logins that the cluster checks. */
 
 import assert from "node:assert/strict";
-import { freePort } from "../../scripts/free_ports.ts";
+import { freePort } from "../../scripts/testing/free_ports.ts";
 import { bootstrapOf, startBroker, temporaryDirectory } from "../harness/broker.ts";
 import { TestAuthority } from "../harness/certificates.ts";
 import { runCommand } from "../harness/command.ts";

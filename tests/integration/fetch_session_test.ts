@@ -4,7 +4,7 @@ import assert from "node:assert/strict";
 import { ErrorCode } from "../../src/protocol/error_codes.ts";
 import { fetch } from "../../src/protocol/messages/01_fetch.ts";
 import { deleteTopics } from "../../src/protocol/messages/20_delete_topics.ts";
-import { ZERO_UUID } from "../../src/core/uuid.ts";
+import { ZERO_UUID } from "../../src/core/bytes/uuid.ts";
 import { sharedBroker } from "../harness/broker.ts";
 import { batch, valuesIn } from "../harness/batches.ts";
 import { createTopic, freshTopic, produceTo } from "../harness/requests.ts";

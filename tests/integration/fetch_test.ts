@@ -5,7 +5,7 @@ import { ErrorCode } from "../../src/protocol/error_codes.ts";
 import { fetch } from "../../src/protocol/messages/01_fetch.ts";
 import { deleteRecords } from "../../src/protocol/messages/21_delete_records.ts";
 import { deleteTopics } from "../../src/protocol/messages/20_delete_topics.ts";
-import { ZERO_UUID } from "../../src/core/uuid.ts";
+import { ZERO_UUID } from "../../src/core/bytes/uuid.ts";
 import { sharedBroker } from "../harness/broker.ts";
 import { batch, offsetsIn, recordsIn, valuesIn } from "../harness/batches.ts";
 import { createTopic, freshTopic, produceTo, readAll, tryFetch } from "../harness/requests.ts";

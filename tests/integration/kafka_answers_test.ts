@@ -5,8 +5,8 @@
  */
 
 import assert from "node:assert/strict";
-import { ByteReader } from "../../src/core/bytes.ts";
-import { METADATA_TOPIC_ID, ZERO_UUID } from "../../src/core/uuid.ts";
+import { ByteReader } from "../../src/core/bytes/bytes.ts";
+import { METADATA_TOPIC_ID, ZERO_UUID } from "../../src/core/bytes/uuid.ts";
 import { codecOf, isFlexible } from "../../src/protocol/codec.ts";
 import { requestHeader } from "../../src/protocol/header.ts";
 import { findCoordinator } from "../../src/protocol/messages/10_find_coordinator.ts";

@@ -1,7 +1,7 @@
 // A data directory that Apache Kafka 4.4.0 wrote (tests/golden/kafka_data_dir) is taken over as it is: Kafka's own
 // reading of it (kafka_data_dir.jsonl) is what a client must find.
 
-import type { Long } from "../../src/core/long.ts";
+import type { Long } from "../../src/core/bytes/long.ts";
 import assert from "node:assert/strict";
 import { Buffer } from "node:buffer";
 import { LATEST_METADATA_VERSION, METADATA_VERSION } from "../../src/metadata/features.ts";

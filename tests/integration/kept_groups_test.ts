@@ -4,7 +4,7 @@
  */
 
 import assert from "node:assert/strict";
-import { ByteWriter } from "../../src/core/bytes.ts";
+import { ByteWriter } from "../../src/core/bytes/bytes.ts";
 import { codecOf } from "../../src/protocol/codec.ts";
 import { ErrorCode } from "../../src/protocol/error_codes.ts";
 import { offsetCommit } from "../../src/protocol/messages/08_offset_commit.ts";

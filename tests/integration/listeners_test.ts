@@ -4,7 +4,7 @@ import assert from "node:assert/strict";
 import { metadata } from "../../src/protocol/messages/03_metadata.ts";
 import { apiVersions } from "../../src/protocol/messages/18_api_versions.ts";
 import { describeCluster } from "../../src/protocol/messages/60_describe_cluster.ts";
-import type { Address } from "../../src/platform/network.ts";
+import type { Address } from "../../src/platform/network/network.ts";
 import { batch } from "../harness/batches.ts";
 import { eventually } from "../harness/eventually.ts";
 import { startNode } from "../harness/node.ts";

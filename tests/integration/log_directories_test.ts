@@ -5,7 +5,7 @@ import { BrokerConfig } from "../../src/config/broker_config.ts";
 import type { MetadataQuorum } from "../../src/quorum/metadata_quorum.ts";
 import { silentLogger } from "../../src/core/logger.ts";
 import { Node } from "../../src/node/node.ts";
-import { denoPlatform } from "../../src/platform/adapters/deno.ts";
+import { denoPlatform } from "../../src/platform/adapters/deno/deno.ts";
 import { ErrorCode } from "../../src/protocol/error_codes.ts";
 import { createTopics } from "../../src/protocol/messages/19_create_topics.ts";
 import { alterReplicaLogDirs } from "../../src/protocol/messages/34_alter_replica_log_dirs.ts";

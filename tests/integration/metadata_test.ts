@@ -1,7 +1,7 @@
 /** Metadata, DescribeCluster and DescribeTopicPartitions: who is there, what topics there are, who leads them. */
 
 import assert from "node:assert/strict";
-import { ZERO_UUID } from "../../src/core/uuid.ts";
+import { ZERO_UUID } from "../../src/core/bytes/uuid.ts";
 import { ErrorCode } from "../../src/protocol/error_codes.ts";
 import { metadata } from "../../src/protocol/messages/03_metadata.ts";
 import { deleteTopics } from "../../src/protocol/messages/20_delete_topics.ts";

@@ -5,13 +5,13 @@
 
 import assert from "node:assert/strict";
 import { callController } from "../../src/client/admin/call.ts";
-import { alterReassignments } from "../../src/client/admin/reassignments.ts";
+import { alterReassignments } from "../../src/client/admin/moves/reassignments.ts";
 import { allMetrics } from "../../src/node/http/metric_areas.ts";
 import { ErrorCode } from "../../src/protocol/error_codes.ts";
 import { produce } from "../../src/protocol/messages/00_produce.ts";
 import { fetch as fetchRecords } from "../../src/protocol/messages/01_fetch.ts";
 import { findCoordinator } from "../../src/protocol/messages/10_find_coordinator.ts";
-import { nodeDatagrams } from "../../src/platform/adapters/node_datagrams.ts";
+import { nodeDatagrams } from "../../src/platform/adapters/node/node_datagrams.ts";
 import { createTopics } from "../../src/protocol/messages/19_create_topics.ts";
 import { deleteRecords } from "../../src/protocol/messages/21_delete_records.ts";
 import { initProducerId } from "../../src/protocol/messages/22_init_producer_id.ts";

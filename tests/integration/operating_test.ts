@@ -1,7 +1,7 @@
 /** A node in the places where people run it, and the commands that look after it. */
 
 import assert from "node:assert/strict";
-import { freePort } from "../../scripts/free_ports.ts";
+import { freePort } from "../../scripts/testing/free_ports.ts";
 import { bootstrapOf, type BrokerProcess, startBroker, temporaryDirectory } from "../harness/broker.ts";
 import { clientOf } from "../harness/client.ts";
 import { eventually } from "../harness/eventually.ts";

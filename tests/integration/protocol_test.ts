@@ -1,7 +1,7 @@
 /** The protocol itself: versions, pipelining, and what a client gets that speaks it wrongly. */
 
 import assert from "node:assert/strict";
-import { ByteWriter } from "../../src/core/bytes.ts";
+import { ByteWriter } from "../../src/core/bytes/bytes.ts";
 import { ErrorCode } from "../../src/protocol/error_codes.ts";
 import { metadata } from "../../src/protocol/messages/03_metadata.ts";
 import { offsetCommit } from "../../src/protocol/messages/08_offset_commit.ts";

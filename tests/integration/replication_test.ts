@@ -4,10 +4,10 @@
  */
 
 import assert from "node:assert/strict";
-import { electLeaders } from "../../src/client/admin/elections.ts";
-import { alterReassignments } from "../../src/client/admin/reassignments.ts";
+import { electLeaders } from "../../src/client/admin/moves/elections.ts";
+import { alterReassignments } from "../../src/client/admin/moves/reassignments.ts";
 import { callController } from "../../src/client/admin/call.ts";
-import { removeThrottle, setThrottle } from "../../src/client/admin/throttle.ts";
+import { removeThrottle, setThrottle } from "../../src/client/admin/moves/throttle.ts";
 import type { Cluster } from "../../src/client/cluster.ts";
 import { fetchOnce } from "../../src/client/consumer/fetch_once.ts";
 import { Producer } from "../../src/client/producer/producer.ts";

@@ -4,7 +4,7 @@
  */
 
 import assert from "node:assert/strict";
-import { freePort } from "../../scripts/free_ports.ts";
+import { freePort } from "../../scripts/testing/free_ports.ts";
 import { apiVersions } from "../../src/protocol/messages/18_api_versions.ts";
 import { sharedBroker } from "../harness/broker.ts";
 import { askAll, caseName, type RightsAnswers, rightsConfigs, users } from "../harness/rights_matrix.ts";

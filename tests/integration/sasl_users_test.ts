@@ -2,8 +2,8 @@
 
 import assert from "node:assert/strict";
 import { pbkdf2Sync } from "node:crypto";
-import { ClientConnection } from "../../src/client/connection.ts";
-import { denoPlatform } from "../../src/platform/adapters/deno.ts";
+import { ClientConnection } from "../../src/client/connection/connection.ts";
+import { denoPlatform } from "../../src/platform/adapters/deno/deno.ts";
 import { ErrorCode } from "../../src/protocol/error_codes.ts";
 import { metadata } from "../../src/protocol/messages/03_metadata.ts";
 import { createDelegationToken } from "../../src/protocol/messages/38_create_delegation_token.ts";
@@ -14,7 +14,7 @@ import { incrementalAlterConfigs } from "../../src/protocol/messages/44_incremen
 import { alterUserScramCredentials } from "../../src/protocol/messages/51_alter_user_scram_credentials.ts";
 import type { PasswordLogin } from "../../src/security/sasl/client_login.ts";
 import { passwordLogin } from "../../src/security/sasl/login_choice.ts";
-import { toBase64 } from "../../src/security/sasl/scram_messages.ts";
+import { toBase64 } from "../../src/security/sasl/scram/scram_messages.ts";
 import { sharedBroker } from "../harness/broker.ts";
 import { becomes, eventually } from "../harness/eventually.ts";
 

@@ -1,7 +1,7 @@
 /** `sluice schema` against the registry of a node, as people and scripts run it. */
 
 import assert from "node:assert/strict";
-import { freePort } from "../../scripts/free_ports.ts";
+import { freePort } from "../../scripts/testing/free_ports.ts";
 import { bootstrapOf } from "../harness/broker.ts";
 import { type CommandResult, runCommand } from "../harness/command.ts";
 import { type RestNode, startRestNode } from "../harness/rest.ts";

@@ -2,8 +2,8 @@
 
 import assert from "node:assert/strict";
 import { costlyRecords } from "../../scripts/bench/schema_offenders.ts";
-import { toBase64 } from "../../src/core/base64.ts";
-import { encodeUtf8 } from "../../src/core/bytes.ts";
+import { toBase64 } from "../../src/core/bytes/base64.ts";
+import { encodeUtf8 } from "../../src/core/bytes/bytes.ts";
 import { ErrorCode } from "../../src/protocol/error_codes.ts";
 import { withId } from "../../src/schemas/wire_format.ts";
 import { batch } from "../harness/batches.ts";

@@ -1,7 +1,7 @@
 /** `sluice produce --schema`: lines of JSON become records that every client with a schema registry can read. */
 
 import assert from "node:assert/strict";
-import { freePort } from "../../scripts/free_ports.ts";
+import { freePort } from "../../scripts/testing/free_ports.ts";
 import { Buffer } from "node:buffer";
 import { bootstrapOf } from "../harness/broker.ts";
 import { runCommand } from "../harness/command.ts";

@@ -1,9 +1,9 @@
 /** Records that were written with schemas of a registry, as `sluice consume` shows them. */
 
 import assert from "node:assert/strict";
-import { freePort } from "../../scripts/free_ports.ts";
-import { toBase64 } from "../../src/core/base64.ts";
-import { encodeUtf8 } from "../../src/core/bytes.ts";
+import { freePort } from "../../scripts/testing/free_ports.ts";
+import { toBase64 } from "../../src/core/bytes/base64.ts";
+import { encodeUtf8 } from "../../src/core/bytes/bytes.ts";
 import { parserOf } from "../../src/schemas/parse.ts";
 import { bootstrapOf } from "../harness/broker.ts";
 import { runCommand } from "../harness/command.ts";

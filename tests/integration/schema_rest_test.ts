@@ -1,7 +1,7 @@
 /** Records that have schemas, over the REST interface: readable for those who may describe the subject. */
 
 import assert from "node:assert/strict";
-import { toBase64 } from "../../src/core/base64.ts";
+import { toBase64 } from "../../src/core/bytes/base64.ts";
 import { bootstrapOf } from "../harness/broker.ts";
 import { runCommand } from "../harness/command.ts";
 import { becomes } from "../harness/eventually.ts";

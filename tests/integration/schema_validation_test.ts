@@ -1,7 +1,7 @@
 /** Topics that take only records whose schemas are registered, as Confluent's server and Redpanda offer it. */
 
 import assert from "node:assert/strict";
-import { encodeUtf8 } from "../../src/core/bytes.ts";
+import { encodeUtf8 } from "../../src/core/bytes/bytes.ts";
 import { produce } from "../../src/protocol/messages/00_produce.ts";
 import { ErrorCode } from "../../src/protocol/error_codes.ts";
 import { compressionNames } from "../../src/records/compression/codec.ts";

@@ -4,7 +4,7 @@
  */
 
 import assert from "node:assert/strict";
-import { freePorts } from "../../scripts/free_ports.ts";
+import { freePorts } from "../../scripts/testing/free_ports.ts";
 import { createTopics } from "../../src/client/admin/topics.ts";
 import { kafkaJsConsumer, kafkaJsProducer, type Target } from "../chaos/clients.ts";
 import { isWell } from "../chaos/faults.ts";

@@ -5,7 +5,7 @@ import * as tls from "node:tls";
 import { ErrorCode } from "../../src/protocol/error_codes.ts";
 import { apiVersions } from "../../src/protocol/messages/18_api_versions.ts";
 import { createAcls } from "../../src/protocol/messages/30_create_acls.ts";
-import type { Address } from "../../src/platform/network.ts";
+import type { Address } from "../../src/platform/network/network.ts";
 import { batch } from "../harness/batches.ts";
 import { temporaryDirectory } from "../harness/broker.ts";
 import { TestAuthority } from "../harness/certificates.ts";

@@ -1,7 +1,7 @@
 /** The config files that Kafka 4 comes with start here, with only paths and ports changed (KAFKA-18737). */
 
 import assert from "node:assert/strict";
-import { freePort } from "../../scripts/free_ports.ts";
+import { freePort } from "../../scripts/testing/free_ports.ts";
 import { batch } from "../harness/batches.ts";
 import { startNode } from "../harness/node.ts";
 import { createTopic, produceTo, readAll } from "../harness/requests.ts";

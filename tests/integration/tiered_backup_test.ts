@@ -3,8 +3,8 @@
 import assert from "node:assert/strict";
 import type { LeaderEpoch, Offset } from "../../src/core/ids.ts";
 import { ConfigResourceType, configsOf, type MetadataImage } from "../../src/metadata/image.ts";
-import { decodeSnapshot } from "../../src/quorum/snapshot_files.ts";
-import { imageOfSnapshot } from "../../src/quorum/snapshot_image.ts";
+import { decodeSnapshot } from "../../src/quorum/snapshots/snapshot_files.ts";
+import { imageOfSnapshot } from "../../src/quorum/snapshots/snapshot_image.ts";
 import { eventually, until } from "../harness/eventually.ts";
 import { GroupMember } from "../harness/group_member.ts";
 import { createTopic, setConfigs } from "../harness/requests.ts";

@@ -2,8 +2,8 @@
 
 import assert from "node:assert/strict";
 import { BrokerConfig } from "../../src/config/broker_config.ts";
-import { loadConfig } from "../../src/config/load.ts";
-import { storeSettings } from "../../src/node/store_settings.ts";
+import { loadConfig } from "../../src/config/sources/load.ts";
+import { storeSettings } from "../../src/tier/cluster/store_settings.ts";
 import { ErrorCode } from "../../src/protocol/error_codes.ts";
 import { listOffsets } from "../../src/protocol/messages/02_list_offsets.ts";
 import { temporaryDirectory } from "../harness/broker.ts";

@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { cpSync } from "node:fs";
 import { deleteTopics } from "../../src/protocol/messages/20_delete_topics.ts";
-import { ZERO_UUID } from "../../src/core/uuid.ts";
+import { ZERO_UUID } from "../../src/core/bytes/uuid.ts";
 import { batch } from "../harness/batches.ts";
 import { bootstrapOf, temporaryDirectory } from "../harness/broker.ts";
 import { runCommand } from "../harness/command.ts";

@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { ErrorCode } from "../../src/protocol/error_codes.ts";
-import type { Address } from "../../src/platform/network.ts";
+import type { Address } from "../../src/platform/network/network.ts";
 import { batch } from "../harness/batches.ts";
 import { temporaryDirectory } from "../harness/broker.ts";
 import { mockBucket } from "../harness/bucket_mock.ts";

@@ -5,7 +5,7 @@
 
 import assert from "node:assert/strict";
 import { existsSync } from "node:fs";
-import { ZERO_UUID } from "../../src/core/uuid.ts";
+import { ZERO_UUID } from "../../src/core/bytes/uuid.ts";
 import { ErrorCode } from "../../src/protocol/error_codes.ts";
 import { deleteTopics } from "../../src/protocol/messages/20_delete_topics.ts";
 import { alterReplicaLogDirs } from "../../src/protocol/messages/34_alter_replica_log_dirs.ts";

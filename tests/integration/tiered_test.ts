@@ -1,7 +1,7 @@
 /** Remote storage (KIP-405) over the wire: what clients see while most of a topic is only in a folder. */
 
 import assert from "node:assert/strict";
-import { ZERO_UUID } from "../../src/core/uuid.ts";
+import { ZERO_UUID } from "../../src/core/bytes/uuid.ts";
 import { ErrorCode } from "../../src/protocol/error_codes.ts";
 import { listOffsets } from "../../src/protocol/messages/02_list_offsets.ts";
 import { createTopics } from "../../src/protocol/messages/19_create_topics.ts";

@@ -1,7 +1,7 @@
 /** CreateTopics, CreatePartitions, DeleteTopics, DeleteRecords: what is accepted, refused, and what comes of it. */
 
 import assert from "node:assert/strict";
-import { ZERO_UUID } from "../../src/core/uuid.ts";
+import { ZERO_UUID } from "../../src/core/bytes/uuid.ts";
 import { ErrorCode, errorInfo } from "../../src/protocol/error_codes.ts";
 import { metadata } from "../../src/protocol/messages/03_metadata.ts";
 import { createTopics } from "../../src/protocol/messages/19_create_topics.ts";

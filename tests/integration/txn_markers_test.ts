@@ -1,6 +1,6 @@
 /** What transactions leave in a log, and what consumers see of it (KIP-98, KIP-890, KIP-1228), over the wire. */
 
-import type { Long } from "../../src/core/long.ts";
+import type { Long } from "../../src/core/bytes/long.ts";
 import assert from "node:assert/strict";
 import { ErrorCode, errorInfo } from "../../src/protocol/error_codes.ts";
 import { produce } from "../../src/protocol/messages/00_produce.ts";

@@ -1,7 +1,7 @@
 /** `sluice work` and `sluice produce --delay`, with real commands and a real service. */
 
 import assert from "node:assert/strict";
-import { freePort } from "../../scripts/free_ports.ts";
+import { freePort } from "../../scripts/testing/free_ports.ts";
 import { main } from "../../src/cli/main.ts";
 import { currentPlatform } from "../../src/platform/adapters/current.ts";
 import { bootstrapOf, sharedBroker, temporaryDirectory } from "../harness/broker.ts";

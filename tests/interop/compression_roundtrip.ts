@@ -11,7 +11,7 @@ import {
   decompress,
   DecompressError,
 } from "../../src/records/compression/codec.ts";
-import { crc32c, loadWasm } from "../../src/records/crc32c.ts";
+import { crc32c, loadWasm } from "../../src/records/checksums/crc32c.ts";
 import { recordsOf } from "../../src/records/record.ts";
 import { samples } from "../unit/records/compression/samples.ts";
 import { goldens } from "../unit/records/golden.ts";

@@ -4,7 +4,7 @@ import assert from "node:assert/strict";
 import { stream } from "../../src/stream/index.ts";
 import { Producer } from "../../src/client/producer/producer.ts";
 import { storeRecords } from "../../src/client/producer/store_records.ts";
-import { encodeUtf8 } from "../../src/core/bytes.ts";
+import { encodeUtf8 } from "../../src/core/bytes/bytes.ts";
 import { PROGRAM_LOGS_TOPIC } from "../../src/protocol/records/stream_programs.ts";
 import { deployment, report } from "../../src/stream/deploy/programs.ts";
 import { createProgramTopics, storePrograms } from "../../src/stream/deploy/topic.ts";

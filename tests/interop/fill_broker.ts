@@ -12,7 +12,7 @@ import { deleteRecords } from "../../src/protocol/messages/21_delete_records.ts"
 import { initProducerId } from "../../src/protocol/messages/22_init_producer_id.ts";
 import { incrementalAlterConfigs } from "../../src/protocol/messages/44_incremental_alter_configs.ts";
 import { compressionNames } from "../../src/records/compression/codec.ts";
-import { ZERO_UUID } from "../../src/core/uuid.ts";
+import { ZERO_UUID } from "../../src/core/bytes/uuid.ts";
 import { batch, type TestRecord } from "../harness/batches.ts";
 import { until } from "../harness/eventually.ts";
 import { createTopic, type Place, produceTo } from "../harness/requests.ts";

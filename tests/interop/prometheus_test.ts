@@ -4,7 +4,7 @@
  */
 
 import assert from "node:assert/strict";
-import { freePort } from "../../scripts/free_ports.ts";
+import { freePort } from "../../scripts/testing/free_ports.ts";
 import { monitoringFiles } from "../../scripts/monitoring/files.ts";
 import { batch } from "../harness/batches.ts";
 import { type BrokerProcess, startBroker, temporaryDirectory } from "../harness/broker.ts";

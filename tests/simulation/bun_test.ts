@@ -1,8 +1,8 @@
 /** A seed gives the same run, byte for byte, on Deno and on Bun: a failure can be replayed on either. */
 
 import assert from "node:assert/strict";
-import { realHost } from "../../scripts/simulation_host.ts";
-import { type RunOptions, simulate } from "../../src/simulation/simulation.ts";
+import { realHost } from "../../scripts/simulation/simulation_host.ts";
+import { type RunOptions, simulate } from "../simulator/simulation.ts";
 import { bun } from "../conformance/surroundings.ts";
 
 Deno.test("a seed gives the same run on Deno and on Bun", async () => {

@@ -1,8 +1,8 @@
 /** Production nodes as a cluster under virtual time: short runs with everything that can go wrong between nodes. */
 
 import assert from "node:assert/strict";
-import { realHost } from "../../scripts/simulation_host.ts";
-import { type RunOptions, simulate } from "../../src/simulation/simulation.ts";
+import { realHost } from "../../scripts/simulation/simulation_host.ts";
+import { type RunOptions, simulate } from "../simulator/simulation.ts";
 
 async function passes(options: RunOptions): Promise<void> {
   const { finding, kinds } = await simulate(realHost, options);

@@ -1,12 +1,12 @@
 /** A process that has ended does nothing any more, and its peers notice as they would. */
 
 import assert from "node:assert/strict";
-import { realHost } from "../../scripts/simulation_host.ts";
+import { realHost } from "../../scripts/simulation/simulation_host.ts";
 import { DiskError } from "../../src/platform/disk.ts";
-import { NetworkError } from "../../src/platform/network.ts";
-import type { Death } from "../../src/simulation/life.ts";
-import { Transcript } from "../../src/simulation/transcript.ts";
-import { World } from "../../src/simulation/world.ts";
+import { NetworkError } from "../../src/platform/network/network.ts";
+import type { Death } from "../simulator/life.ts";
+import { Transcript } from "../simulator/transcript.ts";
+import { World } from "../simulator/world.ts";
 
 const HOST = "10.0.0.1";
 

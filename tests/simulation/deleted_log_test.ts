@@ -1,13 +1,13 @@
 /** A log that is removed, on a disk that forgets what was not synced. */
 
 import assert from "node:assert/strict";
-import { realHost } from "../../scripts/simulation_host.ts";
+import { realHost } from "../../scripts/simulation/simulation_host.ts";
 import type { Uuid } from "../../src/core/ids.ts";
 import { LogManager } from "../../src/log/log_manager.ts";
 import type { PartitionLog } from "../../src/log/partition_log.ts";
-import type { Machine } from "../../src/simulation/machine.ts";
-import { Transcript } from "../../src/simulation/transcript.ts";
-import { World } from "../../src/simulation/world.ts";
+import type { Machine } from "../simulator/machine.ts";
+import { Transcript } from "../simulator/transcript.ts";
+import { World } from "../simulator/world.ts";
 import { batchOf, tinyConfig } from "../harness/log_world.ts";
 
 const topicId = "yZb7s2CqTLepIWqJH7Yd8w" as Uuid;

@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { produce } from "../../src/protocol/messages/00_produce.ts";
 import { deleteRecords } from "../../src/protocol/messages/21_delete_records.ts";
-import { DeletionCheck } from "../../src/simulation/checks/deletion_check.ts";
+import { DeletionCheck } from "../simulator/checks/deletion/deletion_check.ts";
 import { batch } from "../harness/batches.ts";
 import { SmallCluster } from "./small_cluster.ts";
 

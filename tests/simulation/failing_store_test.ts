@@ -4,23 +4,23 @@
  */
 
 import assert from "node:assert/strict";
-import { realHost } from "../../scripts/simulation_host.ts";
+import { realHost } from "../../scripts/simulation/simulation_host.ts";
 import type { NodeId, Uuid } from "../../src/core/ids.ts";
 import { silentLogger } from "../../src/core/logger.ts";
 import { Prng } from "../../src/core/prng.ts";
 import type { PartitionLog } from "../../src/log/partition_log.ts";
 import { RetentionClock } from "../../src/log/retention/retention_clock.ts";
-import { StoredRanges } from "../../src/simulation/checks/stored_ranges.ts";
-import { storeKinds } from "../../src/simulation/faults/fault_kinds.ts";
-import { troubleStore } from "../../src/simulation/faults/store_faults.ts";
-import { Life } from "../../src/simulation/life.ts";
-import { MachineClock, MachineTimers } from "../../src/simulation/machine_time.ts";
-import { Scheduler } from "../../src/simulation/scheduler.ts";
-import { Bucket } from "../../src/simulation/store/bucket.ts";
-import { Transcript } from "../../src/simulation/transcript.ts";
-import { StoreError } from "../../src/tier/object_store.ts";
+import { StoredRanges } from "../simulator/checks/deletion/stored_ranges.ts";
+import { storeKinds } from "../simulator/faults/fault_kinds.ts";
+import { troubleStore } from "../simulator/faults/store_faults.ts";
+import { Life } from "../simulator/life.ts";
+import { MachineClock, MachineTimers } from "../simulator/machine_time.ts";
+import { Scheduler } from "../simulator/scheduler.ts";
+import { Bucket } from "../simulator/store/bucket.ts";
+import { Transcript } from "../simulator/transcript.ts";
+import { StoreError } from "../../src/tier/store/object_store.ts";
 import { PartitionTier } from "../../src/tier/partition_tier.ts";
-import { ReadMemory } from "../../src/tier/read_memory.ts";
+import { ReadMemory } from "../../src/tier/read/read_memory.ts";
 import { soleWriter } from "../harness/store_rights.ts";
 import { fillLog, logOf, readStored } from "../harness/tier_world.ts";
 

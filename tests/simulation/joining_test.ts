@@ -1,11 +1,11 @@
 /** A node that ends at any moment of its first start must not take itself for the founder of a cluster at its next. */
 
 import assert from "node:assert/strict";
-import { realHost } from "../../scripts/simulation_host.ts";
+import { realHost } from "../../scripts/simulation/simulation_host.ts";
 import { BrokerConfig } from "../../src/config/broker_config.ts";
-import { SimNode } from "../../src/simulation/sim_node.ts";
-import { Transcript } from "../../src/simulation/transcript.ts";
-import { World } from "../../src/simulation/world.ts";
+import { SimNode } from "../simulator/cluster/sim_node.ts";
+import { Transcript } from "../simulator/transcript.ts";
+import { World } from "../simulator/world.ts";
 
 function addNode(world: World, id: number, configs: Parameters<typeof BrokerConfig.of>[0]): SimNode {
   const host = `10.0.0.${id}`;

@@ -1,7 +1,7 @@
 /** What the simulator takes for lost: no second node may lose anything meanwhile. */
 
 import assert from "node:assert/strict";
-import { soundDisk } from "../../src/simulation/disk/disk_faults.ts";
+import { soundDisk } from "../simulator/disk/disk_faults.ts";
 import { SmallCluster } from "./small_cluster.ts";
 
 Deno.test("a node whose disk fails while it stops counts as one that lacks something until it is in sync (seed 510169)", async () => {

@@ -2,10 +2,10 @@
 
 import assert from "node:assert/strict";
 import { Prng } from "../../src/core/prng.ts";
-import { Machine } from "../../src/simulation/machine.ts";
-import { Fabric } from "../../src/simulation/network/fabric.ts";
-import { Scheduler } from "../../src/simulation/scheduler.ts";
-import { Transcript } from "../../src/simulation/transcript.ts";
+import { Machine } from "../simulator/machine.ts";
+import { Fabric } from "../simulator/network/fabric.ts";
+import { Scheduler } from "../simulator/scheduler.ts";
+import { Transcript } from "../simulator/transcript.ts";
 import type { Case, Subject } from "../conformance/case.ts";
 import { suite } from "../conformance/cases.ts";
 

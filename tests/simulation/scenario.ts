@@ -1,8 +1,8 @@
 /** A single node in virtual time that a test tells what to do, step by step. */
 
 import assert from "node:assert/strict";
-import { realHost } from "../../scripts/simulation_host.ts";
-import { ClientConnection } from "../../src/client/connection.ts";
+import { realHost } from "../../scripts/simulation/simulation_host.ts";
+import { ClientConnection } from "../../src/client/connection/connection.ts";
 import { BrokerConfig } from "../../src/config/broker_config.ts";
 import type { Platform } from "../../src/platform/platform.ts";
 import { ErrorCode } from "../../src/protocol/error_codes.ts";
@@ -13,9 +13,9 @@ import { deleteRecords } from "../../src/protocol/messages/21_delete_records.ts"
 import { deleteTopics } from "../../src/protocol/messages/20_delete_topics.ts";
 import { produce } from "../../src/protocol/messages/00_produce.ts";
 import type { BatchOptions } from "../../src/records/batch_builder.ts";
-import { SimNode } from "../../src/simulation/sim_node.ts";
-import { Transcript } from "../../src/simulation/transcript.ts";
-import { World } from "../../src/simulation/world.ts";
+import { SimNode } from "../simulator/cluster/sim_node.ts";
+import { Transcript } from "../simulator/transcript.ts";
+import { World } from "../simulator/world.ts";
 import { batch, valuesIn } from "../harness/batches.ts";
 
 const HOST = "10.0.0.1";

@@ -1,19 +1,15 @@
 /** A controller and two brokers, which a test starts, cuts off and ends. */
 
 import assert from "node:assert/strict";
-import { realHost } from "../../scripts/simulation_host.ts";
-import { ClientConnection } from "../../src/client/connection.ts";
+import { realHost } from "../../scripts/simulation/simulation_host.ts";
+import { ClientConnection } from "../../src/client/connection/connection.ts";
 import { BrokerConfig } from "../../src/config/broker_config.ts";
 import { createTopics } from "../../src/protocol/messages/19_create_topics.ts";
-import {
-  type ClusterPlan,
-  clusterSettings,
-  type NodeRole,
-} from "../../src/simulation/cluster/cluster_plan.ts";
-import { SimCluster } from "../../src/simulation/cluster/sim_cluster.ts";
-import { SimNode } from "../../src/simulation/sim_node.ts";
-import { Transcript } from "../../src/simulation/transcript.ts";
-import { World } from "../../src/simulation/world.ts";
+import { type ClusterPlan, clusterSettings, type NodeRole } from "../simulator/cluster/cluster_plan.ts";
+import { SimCluster } from "../simulator/cluster/sim_cluster.ts";
+import { SimNode } from "../simulator/cluster/sim_node.ts";
+import { Transcript } from "../simulator/transcript.ts";
+import { World } from "../simulator/world.ts";
 
 const TIMEOUT_US = 60e6;
 

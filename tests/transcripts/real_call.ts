@@ -1,6 +1,6 @@
 /** Sends single requests to a real broker, for transcripts that are compared with it. */
 
-import { ByteReader, ByteWriter } from "../../src/core/bytes.ts";
+import { ByteReader, ByteWriter } from "../../src/core/bytes/bytes.ts";
 import { codecOf, isFlexible } from "../../src/protocol/codec.ts";
 import { requestHeader, responseHeader } from "../../src/protocol/header.ts";
 import type { Api } from "../../src/protocol/schema.ts";

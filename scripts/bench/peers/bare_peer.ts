@@ -1,6 +1,6 @@
 /** The bare server (bare_server.ts) as a peer: what only appends and reads, the yardstick of raw loads. */
 
-import { freePort, untilListening } from "../../free_ports.ts";
+import { freePort, untilListening } from "../../testing/free_ports.ts";
 import { type Peer, spawnPeer } from "./peer.ts";
 
 const script = new URL("../bare_server.ts", import.meta.url).pathname;

@@ -3,7 +3,7 @@
  * distribution comes with (1 GB heap, G1, three network and eight I/O threads), from the jars of Maven Central.
  */
 
-import { freePort } from "../../free_ports.ts";
+import { freePort } from "../../testing/free_ports.ts";
 import type { JavaTools } from "../../golden/java.ts";
 import {
   type Peer,

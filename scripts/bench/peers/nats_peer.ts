@@ -1,7 +1,7 @@
 /** NATS JetStream as a peer: Debian's nats-server with JetStream and else its defaults, messages kept in files. */
 
 import { runProgram } from "../../checks/check.ts";
-import { freePort, untilListening } from "../../free_ports.ts";
+import { freePort, untilListening } from "../../testing/free_ports.ts";
 import { type Peer, spawnPeer } from "./peer.ts";
 
 const PROGRAM = "nats-server";

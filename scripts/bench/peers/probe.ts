@@ -1,6 +1,6 @@
 /** Asks a broker that is coming up until it takes a record: what a client can do at the earliest moment. */
 
-import { ByteReader } from "../../../src/core/bytes.ts";
+import { ByteReader } from "../../../src/core/bytes/bytes.ts";
 import { codecOf, isFlexible } from "../../../src/protocol/codec.ts";
 import { produce } from "../../../src/protocol/messages/00_produce.ts";
 import { metadata } from "../../../src/protocol/messages/03_metadata.ts";

@@ -1,7 +1,7 @@
 /** Sluice as a peer: the compiled executable, or the sources run by Deno or Bun. Defaults only. */
 
 import { root, runProgram } from "../../checks/check.ts";
-import { freePort } from "../../free_ports.ts";
+import { freePort } from "../../testing/free_ports.ts";
 import { type Peer, type PeerProcess, spawnPeer, type StartOptions, tlsConfigs } from "./peer.ts";
 
 /** How Sluice is run. */

@@ -1,7 +1,7 @@
 /** Tansu as a peer: a Kafka-compatible broker in Rust, which keeps records in memory here. */
 
 import { runProgram } from "../../checks/check.ts";
-import { freePort } from "../../free_ports.ts";
+import { freePort } from "../../testing/free_ports.ts";
 import { type Peer, spawnPeer } from "./peer.ts";
 
 const PROGRAM = Deno.env.get("SLUICE_BENCH_TANSU") ?? "tansu";

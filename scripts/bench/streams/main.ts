@@ -16,7 +16,7 @@ import { Producer } from "../../../src/client/producer/producer.ts";
 import { clientOf } from "../../../tests/harness/client.ts";
 import { root } from "../../checks/check.ts";
 import { kafkaJars, run } from "../../golden/java.ts";
-import { startBroker } from "../../start_broker.ts";
+import { startBroker } from "../../testing/start_broker.ts";
 import { numberOption, option } from "../options.ts";
 import { spawnPeer } from "../peers/peer.ts";
 import { cpuSeconds, peakBytes } from "../peers/process.ts";

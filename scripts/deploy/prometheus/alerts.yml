@@ -1,4 +1,4 @@
-# Generated from scripts/monitoring/alerts.ts by scripts/generate_docs.ts.
+# Generated from scripts/monitoring/alerts.ts by scripts/generate/docs.ts.
 groups:
   - name: sluice-cluster
     rules:

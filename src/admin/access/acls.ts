@@ -1,9 +1,9 @@
 /** The operations on ACLs, which are written as on the command line: `alice`, `read`, `topic:orders-*`. */
 
-import * as client from "../../client/admin/acls.ts";
+import * as client from "../../client/admin/access/acls.ts";
 import { UsageError } from "../../core/errors.ts";
-import { parseIp } from "../../core/ip.ts";
-import { compareTexts } from "../../core/lists.ts";
+import { parseIp } from "../../core/text/ip.ts";
+import { compareTexts } from "../../core/collections/lists.ts";
 import { type Acl, aclKey } from "../../security/acl/acl.ts";
 import { AclOperation, nameOf, PatternType, PermissionType, WILDCARD } from "../../security/acl/names.ts";
 import { ClusterRight } from "../../security/acl/rights.ts";

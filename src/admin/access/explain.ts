@@ -1,9 +1,9 @@
 /** The operation that answers "what may alice do" and "who may read orders", with the ACL that decides. */
 
-import { listAcls } from "../../client/admin/acls.ts";
+import { listAcls } from "../../client/admin/access/acls.ts";
 import { UsageError } from "../../core/errors.ts";
-import { runSteps } from "../../core/runner.ts";
-import type { PlainSteps } from "../../core/steps.ts";
+import { runSteps } from "../../core/work/runner.ts";
+import type { PlainSteps } from "../../core/work/steps.ts";
 import type { Acl } from "../../security/acl/acl.ts";
 import { AclIndex, type IndexedAcl } from "../../security/acl/acl_index.ts";
 import { decidingAcl, EVERYBODY } from "../../security/acl/authorizer.ts";

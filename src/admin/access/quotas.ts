@@ -1,6 +1,6 @@
 /** The operations on the quotas of users, client ids and addresses. */
 
-import * as client from "../../client/admin/quotas.ts";
+import * as client from "../../client/admin/access/quotas.ts";
 import { parseSize } from "../../config/units.ts";
 import { UsageError } from "../../core/errors.ts";
 import { ClusterRight } from "../../security/acl/rights.ts";

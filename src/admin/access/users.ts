@@ -1,9 +1,9 @@
 /** The operations on users who log in with a password (SCRAM). */
 
-import * as client from "../../client/admin/users.ts";
+import * as client from "../../client/admin/access/users.ts";
 import type { Cluster } from "../../client/cluster.ts";
 import { ClusterRight } from "../../security/acl/rights.ts";
-import { DEFAULT_ITERATIONS, MAX_ITERATIONS, MIN_ITERATIONS } from "../../security/sasl/scram_keys.ts";
+import { DEFAULT_ITERATIONS, MAX_ITERATIONS, MIN_ITERATIONS } from "../../security/sasl/scram/scram_keys.ts";
 import { operation, OperationError } from "../operation.ts";
 import { integer, list, string, struct, withDefault } from "../schema.ts";
 

@@ -1,10 +1,10 @@
 /** The section `acls` of a cluster file: a list of rules with the fields of the operation `addAcls`. */
 
-import * as client from "../../client/admin/acls.ts";
+import * as client from "../../client/admin/access/acls.ts";
 import type { Cluster } from "../../client/cluster.ts";
 import { BrokerError } from "../../client/errors.ts";
 import { UsageError } from "../../core/errors.ts";
-import { compareTexts } from "../../core/lists.ts";
+import { compareTexts } from "../../core/collections/lists.ts";
 import { ErrorCode } from "../../protocol/error_codes.ts";
 import { type Acl, aclKey, aclText } from "../../security/acl/acl.ts";
 import {

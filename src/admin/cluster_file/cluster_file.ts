@@ -6,7 +6,7 @@
 import { dirname, resolve } from "node:path";
 import { Document, isScalar, visit } from "yaml";
 import { NotServedError } from "../../client/errors.ts";
-import { savedText } from "../../core/text_file.ts";
+import { savedText } from "../../core/text/text_file.ts";
 import type { Disk } from "../../platform/disk.ts";
 import { aclsSection } from "./acls.ts";
 import { configsSection } from "./configs.ts";

@@ -10,8 +10,8 @@ import {
 } from "../../client/admin/configs.ts";
 import type { Cluster } from "../../client/cluster.ts";
 import { mustSucceed } from "../../client/errors.ts";
-import { misspelling, plainValue } from "../../config/human_values.ts";
-import { baseName } from "../../config/listener_prefix.ts";
+import { misspelling, plainValue } from "../../config/sources/human_values.ts";
+import { baseName } from "../../config/listeners/listener_prefix.ts";
 import { brokerTable, definitionIn, type Table } from "../../config/table.ts";
 import { setConfigs } from "../configs.ts";
 import type { Field } from "./field.ts";

@@ -1,7 +1,7 @@
 /** The section `quotas` of a cluster file: a list with the fields of the operation `setQuota`. */
 
-import { alterQuota } from "../../client/admin/quotas.ts";
-import { compareTexts } from "../../core/lists.ts";
+import { alterQuota } from "../../client/admin/access/quotas.ts";
+import { compareTexts } from "../../core/collections/lists.ts";
 import { limitProblem } from "../../security/quota/entities.ts";
 import { listQuotas, parseLimit, requiredParts, setQuota } from "../access/quotas.ts";
 import type { Field } from "./field.ts";

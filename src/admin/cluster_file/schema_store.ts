@@ -1,13 +1,13 @@
 /** A schema registry as a cluster file uses it, and a copy in memory on which a plan tries its changes. */
 
 import { silentLogger } from "../../core/logger.ts";
-import { deleteSubject } from "../../registry/delete.ts";
+import { deleteSubject } from "../../registry/changes/delete.ts";
 import type { ParsedSchemas } from "../../registry/parsed.ts";
 import type { RegistryConfig, StoredSchema } from "../../registry/records.ts";
-import { register } from "../../registry/register.ts";
+import { register } from "../../registry/changes/register.ts";
 import type { Basis, Decide, Registry } from "../../registry/registry.ts";
-import { plainSchema } from "../../registry/sent.ts";
-import { changeConfig, configOf, removeConfig } from "../../registry/settings.ts";
+import { plainSchema } from "../../registry/changes/sent.ts";
+import { changeConfig, configOf, removeConfig } from "../../registry/changes/settings.ts";
 import { RegistryState } from "../../registry/state.ts";
 
 export type NewVersion = Pick<StoredSchema, "subject" | "schemaType" | "schema" | "references">;

@@ -4,7 +4,7 @@
  */
 
 import { COMPATIBILITY_LEVELS } from "../../config/table/schema_registry.ts";
-import { compareTexts } from "../../core/lists.ts";
+import { compareTexts } from "../../core/collections/lists.ts";
 import type { RegistryConfig, SchemaReference, StoredSchema } from "../../registry/records.ts";
 import {
   contextOf,

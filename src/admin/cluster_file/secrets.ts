@@ -1,7 +1,7 @@
 /** Secrets in a cluster file: text, `{ env: NAME }` or `{ file: PATH }`. */
 
 import { messageOf } from "../../core/errors.ts";
-import { savedText } from "../../core/text_file.ts";
+import { savedText } from "../../core/text/text_file.ts";
 import type { Field } from "./field.ts";
 import type { PlanOptions } from "./section.ts";
 

@@ -1,11 +1,11 @@
 /** The section `users` of a cluster file: those who log in with a password (SCRAM). */
 
-import { listUsers, setPassword, type UserSummary } from "../../client/admin/users.ts";
+import { listUsers, setPassword, type UserSummary } from "../../client/admin/access/users.ts";
 import { Cluster } from "../../client/cluster.ts";
 import { BrokerError } from "../../client/errors.ts";
 import { ErrorCode } from "../../protocol/error_codes.ts";
 import { passwordLogin } from "../../security/sasl/login_choice.ts";
-import { DEFAULT_ITERATIONS } from "../../security/sasl/scram_keys.ts";
+import { DEFAULT_ITERATIONS } from "../../security/sasl/scram/scram_keys.ts";
 import { createUser, deleteUser } from "../access/users.ts";
 import type { Field } from "./field.ts";
 import { Secret, type Sources } from "./secrets.ts";

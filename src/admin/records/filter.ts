@@ -7,8 +7,8 @@ import arrow from "@jsep-plugin/arrow";
 import regex from "@jsep-plugin/regex";
 import jsep from "jsep";
 import { messageOf, UsageError } from "../../core/errors.ts";
-import { parseMoment } from "../../core/moment.ts";
-import type { ReadableRecord } from "../../registry/readable_records.ts";
+import { parseMoment } from "../../core/text/moment.ts";
+import type { ReadableRecord } from "../../registry/reading/readable_records.ts";
 import {
   fieldOf,
   hasElement,

@@ -1,9 +1,9 @@
 /** The values that a filter works with: the parts of one record, and the operators and methods on them. */
 
-import { decodeUtf8 } from "../../core/bytes.ts";
+import { decodeUtf8 } from "../../core/bytes/bytes.ts";
 import { UsageError } from "../../core/errors.ts";
-import { parseExact, printExact, WrittenNumber } from "../../core/exact_json.ts";
-import type { Decoded, ReadableRecord } from "../../registry/readable_records.ts";
+import { parseExact, printExact, WrittenNumber } from "../../core/text/exact_json.ts";
+import type { Decoded, ReadableRecord } from "../../registry/reading/readable_records.ts";
 
 /** The work that a filter may do for one record, in characters read: a few milliseconds for each million. */
 const MAX_COST = 16_000_000;

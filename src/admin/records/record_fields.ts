@@ -1,9 +1,9 @@
 /** A record as JSON, in the one form that `sluice consume` prints, REST returns and `sluice produce` reads. */
 
 import type { TopicPartition } from "../../client/leaders.ts";
-import { toBase64 } from "../../core/base64.ts";
-import { textOf } from "../../core/bytes.ts";
-import { decodedFields, type ReadableRecord } from "../../registry/readable_records.ts";
+import { toBase64 } from "../../core/bytes/base64.ts";
+import { textOf } from "../../core/bytes/bytes.ts";
+import { decodedFields, type ReadableRecord } from "../../registry/reading/readable_records.ts";
 
 /** Converts bytes to the field `name`, or to `nameBase64`. */
 export type ShowBytes = (name: string, bytes: Uint8Array | null) => object;

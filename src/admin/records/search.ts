@@ -10,9 +10,9 @@ import { type Position, startingPoints } from "../../client/consumer/positions.t
 import { BrokerError } from "../../client/errors.ts";
 import type { Isolation } from "../../client/offsets.ts";
 import { partitionOfKey } from "../../client/partitioner.ts";
-import { encodeUtf8 } from "../../core/bytes.ts";
+import { encodeUtf8 } from "../../core/bytes/bytes.ts";
 import { ErrorCode } from "../../protocol/error_codes.ts";
-import type { ReadableRecord } from "../../registry/readable_records.ts";
+import type { ReadableRecord } from "../../registry/reading/readable_records.ts";
 import { freshTopic } from "../topics/partitions.ts";
 import type { Filter } from "./filter.ts";
 

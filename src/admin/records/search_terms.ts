@@ -1,6 +1,6 @@
 /** The search terms for records. */
 
-import { decodeUtf8, encodeUtf8 } from "../../core/bytes.ts";
+import { decodeUtf8, encodeUtf8 } from "../../core/bytes/bytes.ts";
 import type { Filter } from "./filter.ts";
 import { boolean, optional, string, withDefault } from "../schema.ts";
 

@@ -4,13 +4,13 @@
  */
 
 import { NO_NODE, type NodeId } from "../../core/ids.ts";
-import { javaHash } from "../../core/java_hash.ts";
+import { javaHash } from "../../core/bytes/java_hash.ts";
 import type { MetadataChange } from "../../metadata/change.ts";
 import type { Platform } from "../../platform/platform.ts";
 import { ErrorCode } from "../../protocol/error_codes.ts";
 import type { BrokerContext } from "../context.ts";
 import type { TopicToCreate } from "../auto_topics.ts";
-import type { Partition } from "../partition.ts";
+import type { Partition } from "../replica/partition.ts";
 
 /** The absolute value of Java's String.hashCode, by which Kafka assigns names to partitions; 0 for the least int32. */
 export function partitionForName(name: string, partitionCount: number): number {

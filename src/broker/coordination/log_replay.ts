@@ -2,7 +2,7 @@
 
 import { messageOf } from "../../core/errors.ts";
 import type { Logger } from "../../core/logger.ts";
-import { type Steps, waitFor } from "../../core/steps.ts";
+import { type Steps, waitFor } from "../../core/work/steps.ts";
 import type { PartitionLog } from "../../log/partition_log.ts";
 import { readSlice } from "../../log/read/read_slice.ts";
 import { BatchCursor } from "../../records/batch.ts";

@@ -5,12 +5,12 @@
 
 import { assert } from "../../core/assert.ts";
 import { messageOf } from "../../core/errors.ts";
-import { inOneTurn, runSteps } from "../../core/runner.ts";
+import { inOneTurn, runSteps } from "../../core/work/runner.ts";
 import type { Moment, ShardAppend, ShardEffects, ShardNotice } from "../../coordinator/shard.ts";
 import type { Timer } from "../../platform/platform.ts";
 import { ErrorCode } from "../../protocol/error_codes.ts";
 import type { BatchCursor } from "../../records/batch.ts";
-import type { Partition } from "../partition.ts";
+import type { Partition } from "../replica/partition.ts";
 import { replayLog } from "./log_replay.ts";
 import { type KeyValue, type RunnerParts, ShardWriter } from "./shard_writer.ts";
 

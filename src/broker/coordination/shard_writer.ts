@@ -5,18 +5,18 @@
 
 import { messageOf } from "../../core/errors.ts";
 import type { Logger } from "../../core/logger.ts";
-import { runSteps } from "../../core/runner.ts";
-import type { PlainSteps } from "../../core/steps.ts";
+import { runSteps } from "../../core/work/runner.ts";
+import type { PlainSteps } from "../../core/work/steps.ts";
 import { appendErrorToResponse } from "../../coordinator/append_error.ts";
 import type { ShardAppend, ShardMarker, ShardNotice, ShardTransaction } from "../../coordinator/shard.ts";
-import type { AppendResult } from "../../log/append_result.ts";
+import type { AppendResult } from "../../log/append/append_result.ts";
 import type { VerificationGuard } from "../../log/producers/producer_state.ts";
 import type { Clock, Timers } from "../../platform/platform.ts";
 import { ErrorCode } from "../../protocol/error_codes.ts";
 import { BatchBuilder, type BatchOptions } from "../../records/batch_builder.ts";
 import { txnMarkerBatch } from "../../records/txn_marker.ts";
-import { appendErrorCode } from "../append_errors.ts";
-import type { Partition } from "../partition.ts";
+import { appendErrorCode } from "../produce/append_errors.ts";
+import type { Partition } from "../replica/partition.ts";
 
 /** The services that every shard uses. */
 export interface RunnerParts {

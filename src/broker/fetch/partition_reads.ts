@@ -1,6 +1,6 @@
 /** Reads one partition for a Fetch, after checking the client's epochs and offset. */
 
-import type { Long } from "../../core/long.ts";
+import type { Long } from "../../core/bytes/long.ts";
 import { abortedTransactions } from "../../log/producers/aborted_transactions.ts";
 import {
   BorrowedBytes,
@@ -13,7 +13,7 @@ import { batches } from "../../records/batch.ts";
 import { NO_NODE } from "../../core/ids.ts";
 import type { BrokerContext } from "../context.ts";
 import type { FetchedPartition } from "./session.ts";
-import type { Partition } from "../partition.ts";
+import type { Partition } from "../replica/partition.ts";
 import type { FetchReader } from "./readers.ts";
 
 type Reader = Pick<

@@ -1,7 +1,7 @@
 /** The partitions of a Fetch request: the named ones, or those of its session after the changes in the request. */
 
 import type { FetchRequest } from "../../protocol/messages/01_fetch.ts";
-import type { RequestContext } from "../../server/registry.ts";
+import type { RequestContext } from "../../server/handlers.ts";
 import type { BrokerContext } from "../context.ts";
 import { isFollower } from "./readers.ts";
 import {

@@ -6,8 +6,8 @@
 
 import type { BrokerConfig } from "../../config/broker_config.ts";
 import { NO_NODE, type NodeId } from "../../core/ids.ts";
-import type { MetadataCache } from "../metadata_cache.ts";
-import type { Partition } from "../partition.ts";
+import type { MetadataCache } from "../metadata/metadata_cache.ts";
+import type { Partition } from "../replica/partition.ts";
 
 const RACK_AWARE = "RackAwareReplicaSelector";
 

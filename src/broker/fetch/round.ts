@@ -1,13 +1,13 @@
 /** All reads of one Fetch request at one moment, within the limits that it sets. */
 
-import { type Steps, waitFor } from "../../core/steps.ts";
+import { type Steps, waitFor } from "../../core/work/steps.ts";
 import { ErrorCode } from "../../protocol/error_codes.ts";
 import type { FetchRequest } from "../../protocol/messages/01_fetch.ts";
-import type { RequestContext } from "../../server/registry.ts";
+import type { RequestContext } from "../../server/handlers.ts";
 import type { BrokerContext } from "../context.ts";
 import type { FetchPlan } from "./plan.ts";
 import type { FetchedPartition } from "./session.ts";
-import type { Partition } from "../partition.ts";
+import type { Partition } from "../replica/partition.ts";
 import { type PartitionRead, readPartition, refusedRead } from "./partition_reads.ts";
 import { COPIED_BYTES, type FetchReader, readerOf } from "./readers.ts";
 

@@ -4,7 +4,7 @@
  */
 
 import type { Uuid } from "../../core/ids.ts";
-import type { Steps } from "../../core/steps.ts";
+import type { Steps } from "../../core/work/steps.ts";
 import type { Random } from "../../platform/platform.ts";
 import { ErrorCode } from "../../protocol/error_codes.ts";
 import { SessionLinks } from "./session_links.ts";

@@ -1,8 +1,8 @@
 /** The group coordinator of a broker: a shard for each `__consumer_offsets` partition that is led here. */
 
-import { javaUuidFromRandom } from "../../core/uuid.ts";
+import { javaUuidFromRandom } from "../../core/bytes/uuid.ts";
 import { OFFSETS_TOPIC } from "../../core/topic_names.ts";
-import { runSteps } from "../../core/runner.ts";
+import { runSteps } from "../../core/work/runner.ts";
 import type { ShardMarker } from "../../coordinator/shard.ts";
 import type { DeletedTopic, GroupResponse } from "../../coordinator/group/types.ts";
 import type { MetadataChange } from "../../metadata/change.ts";
@@ -11,7 +11,7 @@ import type { Random } from "../../platform/platform.ts";
 import { ErrorCode } from "../../protocol/error_codes.ts";
 import { possibleReplicas, type TopicToCreate } from "../auto_topics.ts";
 import { type CoordinatorParts, LedShards } from "../coordination/led_shards.ts";
-import type { Partition } from "../partition.ts";
+import type { Partition } from "../replica/partition.ts";
 import { groupConfigOf } from "./group_config.ts";
 import { GroupCounters, GroupRunner, type ShardRequest } from "./group_runner.ts";
 

@@ -3,11 +3,11 @@
  * value (Kafka's CoordinatorRecordType).
  */
 
-import { ByteReader, ByteWriter } from "../../core/bytes.ts";
+import { ByteReader, ByteWriter } from "../../core/bytes/bytes.ts";
 import { DecodeError } from "../../core/errors.ts";
-import { consumerRecordTypes } from "../../coordinator/group/consumer/record_types.ts";
+import { consumerRecordTypes } from "../../coordinator/group/consumer/records/record_types.ts";
 import { shareRecordTypes } from "../../coordinator/group/share/records.ts";
-import { NO_BYTES } from "../../coordinator/group/classic_group.ts";
+import { NO_BYTES } from "../../coordinator/group/classic/classic_group.ts";
 import type { KeptRecord } from "../../coordinator/group/kept_groups.ts";
 import type { GroupRecord } from "../../coordinator/group/types.ts";
 import { codecOf } from "../../protocol/codec.ts";

@@ -13,7 +13,7 @@ import type {
   MemberIdSource,
   Moment,
 } from "../../coordinator/group/types.ts";
-import { ByteReader } from "../../core/bytes.ts";
+import { ByteReader } from "../../core/bytes/bytes.ts";
 import type { TopicsImage } from "../../metadata/image.ts";
 import { endTxnMarkerOf } from "../../log/producers/producer_state.ts";
 import type { BatchCursor } from "../../records/batch.ts";

@@ -3,7 +3,7 @@
 import type { GroupResponse } from "../../coordinator/group/types.ts";
 import { ErrorCode } from "../../protocol/error_codes.ts";
 import { GroupRight } from "../../security/acl/rights.ts";
-import type { RequestContext } from "../../server/registry.ts";
+import type { RequestContext } from "../../server/handlers.ts";
 import type { BrokerContext } from "../context.ts";
 import type { ShardRequest } from "./group_runner.ts";
 import { groupRequestContext } from "./request_context.ts";

@@ -1,7 +1,7 @@
 /** The information about the sender that the group coordinator needs. */
 
 import type { GroupRequestContext } from "../../coordinator/group/types.ts";
-import type { RequestContext } from "../../server/registry.ts";
+import type { RequestContext } from "../../server/handlers.ts";
 
 /** The client's address is written as Kafka does, because DescribeGroups shows it: "/127.0.0.1". */
 export function groupRequestContext(

@@ -4,7 +4,7 @@ import type { Uuid } from "../../core/ids.ts";
 import { ErrorCode } from "../../protocol/error_codes.ts";
 import type { OffsetCommitResponse } from "../../protocol/messages/08_offset_commit.ts";
 import { TopicRight } from "../../security/acl/rights.ts";
-import type { RequestContext } from "../../server/registry.ts";
+import type { RequestContext } from "../../server/handlers.ts";
 import type { BrokerContext } from "../context.ts";
 
 /** The offsets of a topic, for each kind of commit request. */

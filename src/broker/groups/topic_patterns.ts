@@ -1,8 +1,8 @@
 /** The topics that match the patterns of consumer group members (KIP-848): of those that the member may describe. */
 
-import { mapSteps, type Steps, waitFor } from "../../core/steps.ts";
+import { mapSteps, type Steps, waitFor } from "../../core/work/steps.ts";
 import { TopicRight } from "../../security/acl/rights.ts";
-import type { RequestContext } from "../../server/registry.ts";
+import type { RequestContext } from "../../server/handlers.ts";
 import type { BrokerContext } from "../context.ts";
 import { type Matcher, matcherOf } from "../patterns.ts";
 

@@ -10,17 +10,17 @@
  * everything is appended.
  */
 
-import { andThen, isSteps, type Steps } from "../../core/steps.ts";
+import { andThen, isSteps, type Steps } from "../../core/work/steps.ts";
 import { BatchCursor } from "../../records/batch.ts";
 import { ErrorCode } from "../../protocol/error_codes.ts";
 import { produce, type ProduceRequest, type ProduceResponse } from "../../protocol/messages/00_produce.ts";
 import { refusalOf } from "../../protocol/refusals.ts";
 import { TransactionRight } from "../../security/acl/rights.ts";
-import { type Handler, handler, NO_RESPONSE, type RequestContext } from "../../server/registry.ts";
+import { type Handler, handler, NO_RESPONSE, type RequestContext } from "../../server/handlers.ts";
 import type { BrokerContext } from "../context.ts";
 import { CurrentLeaders } from "../current_leaders.ts";
-import { LongBatches } from "../long_batches.ts";
-import { appendBatch, type Attempt, type PartitionResult } from "../produced_batches.ts";
+import { LongBatches } from "../produce/long_batches.ts";
+import { appendBatch, type Attempt, type PartitionResult } from "../produce/produced_batches.ts";
 import { admitTransaction, topicNameIn } from "../transactions/produce_gate.ts";
 
 type Answer = ProduceResponse | typeof NO_RESPONSE;

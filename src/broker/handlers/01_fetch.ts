@@ -6,15 +6,15 @@
  * consumer could never pass a large one; a fetch from inside a batch returns the whole batch.
  */
 
-import { runSteps } from "../../core/runner.ts";
-import { andThen, isSteps, type Steps } from "../../core/steps.ts";
+import { runSteps } from "../../core/work/runner.ts";
+import { andThen, isSteps, type Steps } from "../../core/work/steps.ts";
 import { ErrorCode } from "../../protocol/error_codes.ts";
 import {
   fetch as fetchApi,
   type FetchRequest,
   type FetchResponse,
 } from "../../protocol/messages/01_fetch.ts";
-import { type Handler, handler, type RequestContext } from "../../server/registry.ts";
+import { type Handler, handler, type RequestContext } from "../../server/handlers.ts";
 import type { BrokerContext } from "../context.ts";
 import { type CurrentLeader, CurrentLeaders } from "../current_leaders.ts";
 import { planFetch } from "../fetch/plan.ts";

@@ -5,8 +5,8 @@
  * begins where it does on the disk: they copy that and nothing else.
  */
 
-import type { Long } from "../../core/long.ts";
-import { mapInGroups } from "../../core/steps.ts";
+import type { Long } from "../../core/bytes/long.ts";
+import { mapInGroups } from "../../core/work/steps.ts";
 import {
   offsetForTimestamp,
   offsetOfMaxTimestamp,
@@ -19,11 +19,11 @@ import {
   type ListOffsetsResponse,
 } from "../../protocol/messages/02_list_offsets.ts";
 import { TopicRight } from "../../security/acl/rights.ts";
-import { type Handler, handler, type RequestContext } from "../../server/registry.ts";
+import { type Handler, handler, type RequestContext } from "../../server/handlers.ts";
 import type { BrokerContext } from "../context.ts";
-import { StoreError } from "../../tier/object_store.ts";
-import { within } from "../../platform/within.ts";
-import type { Partition } from "../partition.ts";
+import { StoreError } from "../../tier/store/object_store.ts";
+import { within } from "../../platform/time/within.ts";
+import type { Partition } from "../replica/partition.ts";
 
 type Requested = ListOffsetsRequest["topics"][number]["partitions"][number];
 type Answer = ListOffsetsResponse["topics"][number]["partitions"][number];

@@ -8,8 +8,8 @@
  * LEADER_NOT_AVAILABLE, unless it was just deleted.
  */
 
-import { mapSteps, type Steps, waitFor } from "../../core/steps.ts";
-import { ZERO_UUID } from "../../core/uuid.ts";
+import { mapSteps, type Steps, waitFor } from "../../core/work/steps.ts";
+import { ZERO_UUID } from "../../core/bytes/uuid.ts";
 import type { TopicImage } from "../../metadata/image.ts";
 import { ErrorCode } from "../../protocol/error_codes.ts";
 import {
@@ -20,14 +20,14 @@ import {
 import { createTopics } from "../../protocol/messages/19_create_topics.ts";
 import { ResourceType } from "../../security/acl/names.ts";
 import { ClusterRight, TopicRight } from "../../security/acl/rights.ts";
-import { clusterOperations, OPERATIONS_NOT_ASKED } from "../../server/access.ts";
-import { type Handler, handler, type RequestContext } from "../../server/registry.ts";
+import { clusterOperations, OPERATIONS_NOT_ASKED } from "../../server/access/access.ts";
+import { type Handler, handler, type RequestContext } from "../../server/handlers.ts";
 import { MAX_TOPICS_PER_REQUEST } from "../auto_topics.ts";
 import { brokerAddress } from "../broker_address.ts";
 import type { BrokerContext } from "../context.ts";
-import { forwardToController } from "../forwarding.ts";
+import { forwardToController } from "../controller_link/forwarding.ts";
 import { isInternalTopic, isValidTopicName } from "../../core/topic_names.ts";
-import type { TopicDescription as Topic } from "../topic_descriptions.ts";
+import type { TopicDescription as Topic } from "../metadata/topic_descriptions.ts";
 
 const UNAUTHORIZED = ErrorCode.TOPIC_AUTHORIZATION_FAILED;
 

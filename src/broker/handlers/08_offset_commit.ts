@@ -10,7 +10,7 @@ import {
   type OffsetCommitResponse,
 } from "../../protocol/messages/08_offset_commit.ts";
 import { GroupRight } from "../../security/acl/rights.ts";
-import { type Handler, handler } from "../../server/registry.ts";
+import { type Handler, handler } from "../../server/handlers.ts";
 import type { BrokerContext } from "../context.ts";
 import { groupRequestContext } from "../groups/request_context.ts";
 import { merge, refuseTopic, splitTopics } from "../groups/requested_topics.ts";

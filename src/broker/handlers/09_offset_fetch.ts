@@ -4,9 +4,9 @@
  */
 
 import type { OffsetFetchGroup, OffsetFetchGroupResult } from "../../coordinator/group/types.ts";
-import { eachOnceInSteps } from "../../core/lists.ts";
-import { mapInGroups, type Steps, waitFor } from "../../core/steps.ts";
-import { ZERO_UUID } from "../../core/uuid.ts";
+import { eachOnceInSteps } from "../../core/collections/lists.ts";
+import { mapInGroups, type Steps, waitFor } from "../../core/work/steps.ts";
+import { ZERO_UUID } from "../../core/bytes/uuid.ts";
 import { ErrorCode } from "../../protocol/error_codes.ts";
 import {
   offsetFetch,
@@ -14,7 +14,7 @@ import {
   type OffsetFetchResponse,
 } from "../../protocol/messages/09_offset_fetch.ts";
 import { GroupRight, TopicRight } from "../../security/acl/rights.ts";
-import { type Handler, handler, type RequestContext } from "../../server/registry.ts";
+import { type Handler, handler, type RequestContext } from "../../server/handlers.ts";
 import type { BrokerContext } from "../context.ts";
 
 const FIRST_BATCHED_VERSION = 8;

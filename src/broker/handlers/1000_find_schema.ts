@@ -1,11 +1,11 @@
 /** FindSchema (1000, Sluice's own): finds or registers one schema. The permissions on a topic hold for its subjects. */
 
-import { decodeUtf8, encodeUtf8 } from "../../core/utf8.ts";
+import { decodeUtf8, encodeUtf8 } from "../../core/bytes/utf8.ts";
 import { ErrorCode } from "../../protocol/error_codes.ts";
 import { findSchema } from "../../protocol/own/find_schema.ts";
 import { TopicRight } from "../../security/acl/rights.ts";
-import type { AuditLog } from "../../server/audit_log.ts";
-import { type Handler, handler } from "../../server/registry.ts";
+import type { AuditLog } from "../../server/access/audit_log.ts";
+import { type Handler, handler } from "../../server/handlers.ts";
 import type { BrokerContext } from "../context.ts";
 
 const MAX_MESSAGE_LENGTH = 8_000;

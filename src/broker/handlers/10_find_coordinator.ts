@@ -3,14 +3,14 @@
  * v4+: several keys at once (KIP-699). Their internal topics are created on first use.
  */
 
-import { mapInGroups, type Steps } from "../../core/steps.ts";
+import { mapInGroups, type Steps } from "../../core/work/steps.ts";
 import { ErrorCode } from "../../protocol/error_codes.ts";
 import {
   findCoordinator,
   type FindCoordinatorResponse,
 } from "../../protocol/messages/10_find_coordinator.ts";
 import { ClusterRight, GroupRight, TransactionRight } from "../../security/acl/rights.ts";
-import { type Handler, handler, type RequestContext } from "../../server/registry.ts";
+import { type Handler, handler, type RequestContext } from "../../server/handlers.ts";
 import type { BrokerContext } from "../context.ts";
 import { brokerAddress } from "../broker_address.ts";
 

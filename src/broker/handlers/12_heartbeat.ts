@@ -1,7 +1,7 @@
 /** Heartbeat (12): tells that a member lives, and hears of rebalances. KIP-345. The rules are in coordinator/group. */
 
 import { heartbeat, type HeartbeatResponse } from "../../protocol/messages/12_heartbeat.ts";
-import { type Handler, handler } from "../../server/registry.ts";
+import { type Handler, handler } from "../../server/handlers.ts";
 import type { BrokerContext } from "../context.ts";
 import { askForMember } from "../groups/member_request.ts";
 

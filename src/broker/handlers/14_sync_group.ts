@@ -4,7 +4,7 @@
  */
 
 import { syncGroup, type SyncGroupResponse } from "../../protocol/messages/14_sync_group.ts";
-import { type Handler, handler } from "../../server/registry.ts";
+import { type Handler, handler } from "../../server/handlers.ts";
 import type { BrokerContext } from "../context.ts";
 import { askForMember } from "../groups/member_request.ts";
 

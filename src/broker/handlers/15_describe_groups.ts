@@ -4,13 +4,13 @@
  */
 
 import type { DescribedGroup } from "../../coordinator/group/types.ts";
-import { eachOnce } from "../../core/lists.ts";
-import { mapInGroups } from "../../core/steps.ts";
+import { eachOnce } from "../../core/collections/lists.ts";
+import { mapInGroups } from "../../core/work/steps.ts";
 import { ErrorCode } from "../../protocol/error_codes.ts";
 import { describeGroups } from "../../protocol/messages/15_describe_groups.ts";
 import { ResourceType } from "../../security/acl/names.ts";
 import { GroupRight } from "../../security/acl/rights.ts";
-import { type Handler, handler } from "../../server/registry.ts";
+import { type Handler, handler } from "../../server/handlers.ts";
 import type { BrokerContext } from "../context.ts";
 import { groupRequestContext } from "../groups/request_context.ts";
 

@@ -4,7 +4,7 @@ import type { ListedGroup } from "../../coordinator/group/types.ts";
 import { ErrorCode } from "../../protocol/error_codes.ts";
 import { listGroups } from "../../protocol/messages/16_list_groups.ts";
 import { ClusterRight, GroupRight } from "../../security/acl/rights.ts";
-import { type Handler, handler } from "../../server/registry.ts";
+import { type Handler, handler } from "../../server/handlers.ts";
 import type { BrokerContext } from "../context.ts";
 
 export function listGroupsHandler(broker: BrokerContext): Handler {

@@ -4,14 +4,14 @@
  * the same, or the time is up.
  */
 
-import { begin, waitFor } from "../../core/steps.ts";
+import { begin, waitFor } from "../../core/work/steps.ts";
 import { ErrorCode } from "../../protocol/error_codes.ts";
 import { deleteRecords, type DeleteRecordsResponse } from "../../protocol/messages/21_delete_records.ts";
 import { TopicRight } from "../../security/acl/rights.ts";
-import { type Handler, handler } from "../../server/registry.ts";
+import { type Handler, handler } from "../../server/handlers.ts";
 import type { BrokerContext } from "../context.ts";
-import { StoreError } from "../../tier/object_store.ts";
-import { within } from "../../platform/within.ts";
+import { StoreError } from "../../tier/store/object_store.ts";
+import { within } from "../../platform/time/within.ts";
 import type { PartitionTier } from "../../tier/partition_tier.ts";
 import { isInternalTopic } from "../../core/topic_names.ts";
 

@@ -7,7 +7,7 @@
 import { ErrorCode } from "../../protocol/error_codes.ts";
 import { initProducerId } from "../../protocol/messages/22_init_producer_id.ts";
 import { ClusterRight, TopicRight, TransactionRight } from "../../security/acl/rights.ts";
-import { type Handler, handler, type RequestContext } from "../../server/registry.ts";
+import { type Handler, handler, type RequestContext } from "../../server/handlers.ts";
 import type { BrokerContext } from "../context.ts";
 import { fencedErrorCode } from "../transactions/errors.ts";
 

@@ -1,6 +1,6 @@
 /** OffsetForLeaderEpoch (23): where an epoch ended. Shows consumers and followers divergence (KIP-101, KIP-320). */
 
-import { mapSteps } from "../../core/steps.ts";
+import { mapSteps } from "../../core/work/steps.ts";
 import { ErrorCode } from "../../protocol/error_codes.ts";
 import {
   offsetForLeaderEpoch,
@@ -8,7 +8,7 @@ import {
   type OffsetForLeaderEpochResponse,
 } from "../../protocol/messages/23_offset_for_leader_epoch.ts";
 import { ClusterRight, TopicRight } from "../../security/acl/rights.ts";
-import { type Handler, handler } from "../../server/registry.ts";
+import { type Handler, handler } from "../../server/handlers.ts";
 import type { BrokerContext } from "../context.ts";
 
 type Asked = OffsetForLeaderEpochRequest["topics"][number]["partitions"][number];

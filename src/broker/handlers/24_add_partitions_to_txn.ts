@@ -10,7 +10,7 @@ import {
   type AddPartitionsToTxnResponse,
 } from "../../protocol/messages/24_add_partitions_to_txn.ts";
 import { ClusterRight, TopicRight, TransactionRight } from "../../security/acl/rights.ts";
-import { type Handler, handler } from "../../server/registry.ts";
+import { type Handler, handler } from "../../server/handlers.ts";
 import type { BrokerContext } from "../context.ts";
 import { isInternalTopic } from "../../core/topic_names.ts";
 import { addPartitions, resultOf } from "../transactions/add_partitions.ts";

@@ -6,7 +6,7 @@
 import { ErrorCode } from "../../protocol/error_codes.ts";
 import { addOffsetsToTxn } from "../../protocol/messages/25_add_offsets_to_txn.ts";
 import { GroupRight, TransactionRight } from "../../security/acl/rights.ts";
-import { type Handler, handler } from "../../server/registry.ts";
+import { type Handler, handler } from "../../server/handlers.ts";
 import type { BrokerContext } from "../context.ts";
 import { fencedErrorCode } from "../transactions/errors.ts";
 

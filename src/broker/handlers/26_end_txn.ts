@@ -7,7 +7,7 @@ import { EPOCH_PER_TRANSACTION } from "../../coordinator/transaction/transitions
 import { ErrorCode } from "../../protocol/error_codes.ts";
 import { endTxn } from "../../protocol/messages/26_end_txn.ts";
 import { TransactionRight } from "../../security/acl/rights.ts";
-import { type Handler, handler } from "../../server/registry.ts";
+import { type Handler, handler } from "../../server/handlers.ts";
 import type { BrokerContext } from "../context.ts";
 import { fencedErrorCode } from "../transactions/errors.ts";
 

@@ -4,7 +4,7 @@
  * late marker of an earlier transaction (KIP-1228).
  */
 
-import { begin, type Steps } from "../../core/steps.ts";
+import { begin, type Steps } from "../../core/work/steps.ts";
 import { OFFSETS_TOPIC } from "../../core/topic_names.ts";
 import { ErrorCode } from "../../protocol/error_codes.ts";
 import {
@@ -14,11 +14,11 @@ import {
 } from "../../protocol/messages/27_write_txn_markers.ts";
 import { txnMarkerBatch } from "../../records/txn_marker.ts";
 import { ClusterRight } from "../../security/acl/rights.ts";
-import { type Handler, handler } from "../../server/registry.ts";
-import { appendErrorCode } from "../append_errors.ts";
+import { type Handler, handler } from "../../server/handlers.ts";
+import { appendErrorCode } from "../produce/append_errors.ts";
 import type { BrokerContext } from "../context.ts";
-import { within } from "../../platform/within.ts";
-import type { Partition } from "../partition.ts";
+import { within } from "../../platform/time/within.ts";
+import type { Partition } from "../replica/partition.ts";
 
 type Marker = WriteTxnMarkersRequest["markers"][number];
 

@@ -12,7 +12,7 @@ import {
   type TxnOffsetCommitResponse,
 } from "../../protocol/messages/28_txn_offset_commit.ts";
 import { GroupRight, TransactionRight } from "../../security/acl/rights.ts";
-import { type Handler, handler, type RequestContext } from "../../server/registry.ts";
+import { type Handler, handler, type RequestContext } from "../../server/handlers.ts";
 import type { BrokerContext } from "../context.ts";
 import type { GroupRunner } from "../groups/group_runner.ts";
 import { groupRequestContext } from "../groups/request_context.ts";

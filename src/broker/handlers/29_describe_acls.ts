@@ -2,8 +2,8 @@
 
 import { describeAcls } from "../../protocol/messages/29_describe_acls.ts";
 import { ClusterRight } from "../../security/acl/rights.ts";
-import { describeAclsOf } from "../../server/describe_acls.ts";
-import { type Handler, handler } from "../../server/registry.ts";
+import { describeAclsOf } from "../../server/shared_apis/describe_acls.ts";
+import { type Handler, handler } from "../../server/handlers.ts";
 import type { BrokerContext } from "../context.ts";
 
 export function describeAclsHandler({ access, metadata }: BrokerContext): Handler {

@@ -5,8 +5,8 @@
 
 import { brokerConfigs, configsOf } from "../../metadata/image.ts";
 import { describeConfigs } from "../../protocol/messages/32_describe_configs.ts";
-import { describeConfigsOf } from "../../server/describe_configs.ts";
-import { type Handler, handler } from "../../server/registry.ts";
+import { describeConfigsOf } from "../../server/shared_apis/describe_configs.ts";
+import { type Handler, handler } from "../../server/handlers.ts";
 import type { BrokerContext } from "../context.ts";
 import { isValidTopicName } from "../../core/topic_names.ts";
 

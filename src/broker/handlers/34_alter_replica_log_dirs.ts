@@ -9,8 +9,8 @@ import { DiskError } from "../../platform/disk.ts";
 import { ErrorCode } from "../../protocol/error_codes.ts";
 import { alterReplicaLogDirs } from "../../protocol/messages/34_alter_replica_log_dirs.ts";
 import { ClusterRight } from "../../security/acl/rights.ts";
-import { type Handler, handler } from "../../server/registry.ts";
-import { StoreError } from "../../tier/object_store.ts";
+import { type Handler, handler } from "../../server/handlers.ts";
+import { StoreError } from "../../tier/store/object_store.ts";
 import type { BrokerContext } from "../context.ts";
 
 export function alterReplicaLogDirsHandler(broker: BrokerContext): Handler {

@@ -4,20 +4,20 @@
  * which disks are slow.
  */
 
-import { addTo } from "../../core/lists.ts";
-import { isMarked } from "../../log/directory_entries.ts";
-import { STRAY_DIRECTORY_SUFFIX } from "../../log/file_names.ts";
+import { addTo } from "../../core/collections/lists.ts";
+import { isMarked } from "../../log/files/directory_entries.ts";
+import { STRAY_DIRECTORY_SUFFIX } from "../../log/files/file_names.ts";
 import { ErrorCode } from "../../protocol/error_codes.ts";
 import {
   describeLogDirs,
   type DescribeLogDirsRequest,
 } from "../../protocol/messages/35_describe_log_dirs.ts";
 import { ClusterRight } from "../../security/acl/rights.ts";
-import { type Handler, handler } from "../../server/registry.ts";
+import { type Handler, handler } from "../../server/handlers.ts";
 import type { BrokerContext } from "../context.ts";
-import { isCordoned } from "../log_configs.ts";
-import type { FutureReplica } from "../log_moves.ts";
-import type { Partition } from "../partition.ts";
+import { isCordoned } from "../replica/log_configs.ts";
+import type { FutureReplica } from "../disks/log_moves.ts";
+import type { Partition } from "../replica/partition.ts";
 import { reportedMissing } from "../repair/damaged_replicas.ts";
 
 export function describeLogDirsHandler(broker: BrokerContext): Handler {

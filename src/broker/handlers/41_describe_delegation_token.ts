@@ -6,7 +6,7 @@ import { describeDelegationToken } from "../../protocol/messages/41_describe_del
 import { TokenRight, UserRight } from "../../security/acl/rights.ts";
 import { mayHaveTokens, parsePrincipal, tokenHmac } from "../../security/delegation_tokens.ts";
 import { principalText } from "../../security/principal.ts";
-import { type Handler, handler } from "../../server/registry.ts";
+import { type Handler, handler } from "../../server/handlers.ts";
 import type { BrokerContext } from "../context.ts";
 
 export function describeDelegationTokenHandler({ metadata, config, access }: BrokerContext): Handler {

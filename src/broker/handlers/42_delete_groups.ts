@@ -1,11 +1,11 @@
 /** DeleteGroups (42): deletes groups that have no members, with their offsets (KIP-229). */
 
-import { mapInGroups } from "../../core/steps.ts";
+import { mapInGroups } from "../../core/work/steps.ts";
 import type { DeletedGroup } from "../../coordinator/group/types.ts";
 import { ErrorCode } from "../../protocol/error_codes.ts";
 import { deleteGroups } from "../../protocol/messages/42_delete_groups.ts";
 import { GroupRight } from "../../security/acl/rights.ts";
-import { type Handler, handler } from "../../server/registry.ts";
+import { type Handler, handler } from "../../server/handlers.ts";
 import type { BrokerContext } from "../context.ts";
 
 export function deleteGroupsHandler(broker: BrokerContext): Handler {

@@ -7,7 +7,7 @@ import {
   type OffsetDeleteResponse,
 } from "../../protocol/messages/47_offset_delete.ts";
 import { GroupRight, TopicRight } from "../../security/acl/rights.ts";
-import { type Handler, handler, type RequestContext } from "../../server/registry.ts";
+import { type Handler, handler, type RequestContext } from "../../server/handlers.ts";
 import type { BrokerContext } from "../context.ts";
 
 export function offsetDeleteHandler(broker: BrokerContext): Handler {

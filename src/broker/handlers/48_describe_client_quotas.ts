@@ -1,6 +1,6 @@
 /** DescribeClientQuotas (48): the limits of users, client ids and addresses that match a filter (KIP-546, KIP-612). */
 
-import { DEFAULT_SLOTS, inMapOrder, javaHash } from "../../core/java_hash.ts";
+import { DEFAULT_SLOTS, inMapOrder, javaHash } from "../../core/bytes/java_hash.ts";
 import { ErrorCode } from "../../protocol/error_codes.ts";
 import {
   describeClientQuotas,
@@ -9,7 +9,7 @@ import {
 import { ClusterRight } from "../../security/acl/rights.ts";
 import { ENTITY_TYPES } from "../../security/quota/entities.ts";
 import type { QuotaEntity } from "../../security/quota/limits.ts";
-import { type Handler, handler } from "../../server/registry.ts";
+import { type Handler, handler } from "../../server/handlers.ts";
 import type { BrokerContext } from "../context.ts";
 
 type Component = DescribeClientQuotasRequest["components"][number];

@@ -3,7 +3,7 @@
 import { describeScram } from "../../metadata/describe_scram.ts";
 import { describeUserScramCredentials } from "../../protocol/messages/50_describe_user_scram_credentials.ts";
 import { ClusterRight } from "../../security/acl/rights.ts";
-import { type Handler, handler } from "../../server/registry.ts";
+import { type Handler, handler } from "../../server/handlers.ts";
 import type { BrokerContext } from "../context.ts";
 
 export function describeUserScramCredentialsHandler({ metadata, access }: BrokerContext): Handler {

@@ -6,7 +6,7 @@
 import { ErrorCode } from "../../protocol/error_codes.ts";
 import { fetchSnapshot, type FetchSnapshotResponse } from "../../protocol/messages/59_fetch_snapshot.ts";
 import { ClusterRight } from "../../security/acl/rights.ts";
-import { type Handler, handler } from "../../server/registry.ts";
+import { type Handler, handler } from "../../server/handlers.ts";
 import type { BrokerContext } from "../context.ts";
 
 type Answer = FetchSnapshotResponse["topics"][number]["partitions"][number];

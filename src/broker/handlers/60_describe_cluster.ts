@@ -6,10 +6,10 @@
 import type { NodeId } from "../../core/ids.ts";
 import { ErrorCode } from "../../protocol/error_codes.ts";
 import { describeCluster } from "../../protocol/messages/60_describe_cluster.ts";
-import { MEMORY_HOST } from "../../platform/compose_networks.ts";
-import type { Address } from "../../platform/network.ts";
-import { clusterOperations, OPERATIONS_NOT_ASKED } from "../../server/access.ts";
-import { type Handler, handler, type RequestContext } from "../../server/registry.ts";
+import { MEMORY_HOST } from "../../platform/network/compose_networks.ts";
+import type { Address } from "../../platform/network/network.ts";
+import { clusterOperations, OPERATIONS_NOT_ASKED } from "../../server/access/access.ts";
+import { type Handler, handler, type RequestContext } from "../../server/handlers.ts";
 import type { BrokerContext } from "../context.ts";
 import { brokerAddress } from "../broker_address.ts";
 

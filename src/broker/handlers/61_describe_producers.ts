@@ -1,14 +1,14 @@
 /** DescribeProducers (61): what a partition remembers of its idempotent and transactional producers (KIP-664). */
 
-import { eachOnce, eachOnceInSteps } from "../../core/lists.ts";
-import { mapSteps } from "../../core/steps.ts";
+import { eachOnce, eachOnceInSteps } from "../../core/collections/lists.ts";
+import { mapSteps } from "../../core/work/steps.ts";
 import { ErrorCode, errorInfo } from "../../protocol/error_codes.ts";
 import {
   describeProducers,
   type DescribeProducersResponse,
 } from "../../protocol/messages/61_describe_producers.ts";
 import { TopicRight } from "../../security/acl/rights.ts";
-import { type Handler, handler } from "../../server/registry.ts";
+import { type Handler, handler } from "../../server/handlers.ts";
 import type { BrokerContext } from "../context.ts";
 import { isValidTopicName } from "../../core/topic_names.ts";
 

@@ -1,14 +1,14 @@
 /** DescribeTransactions (65): the state of transactional ids, by their coordinator (KIP-664). */
 
-import { eachOnce } from "../../core/lists.ts";
-import { mapSteps } from "../../core/steps.ts";
+import { eachOnce } from "../../core/collections/lists.ts";
+import { mapSteps } from "../../core/work/steps.ts";
 import { ErrorCode } from "../../protocol/error_codes.ts";
 import {
   describeTransactions,
   type DescribeTransactionsResponse,
 } from "../../protocol/messages/65_describe_transactions.ts";
 import { TopicRight, TransactionRight } from "../../security/acl/rights.ts";
-import { type Handler, handler, type RequestContext } from "../../server/registry.ts";
+import { type Handler, handler, type RequestContext } from "../../server/handlers.ts";
 import type { BrokerContext } from "../context.ts";
 
 type Answer = DescribeTransactionsResponse["transactionStates"][number];

@@ -12,7 +12,7 @@ import {
 } from "../../protocol/messages/66_list_transactions.ts";
 import { transactionStateNames } from "../../protocol/records/transaction_states.ts";
 import { TransactionRight } from "../../security/acl/rights.ts";
-import { type Handler, handler } from "../../server/registry.ts";
+import { type Handler, handler } from "../../server/handlers.ts";
 import type { BrokerContext } from "../context.ts";
 import { matcherOf } from "../patterns.ts";
 

@@ -5,7 +5,7 @@
 
 import { AWAY_EPOCH } from "../../coordinator/group/consumer/consumer_group.ts";
 import { heartbeatError } from "../../coordinator/group/consumer/heartbeat.ts";
-import type { Steps } from "../../core/steps.ts";
+import type { Steps } from "../../core/work/steps.ts";
 import { ErrorCode } from "../../protocol/error_codes.ts";
 import {
   consumerGroupHeartbeat,
@@ -13,7 +13,7 @@ import {
   type ConsumerGroupHeartbeatResponse,
 } from "../../protocol/messages/68_consumer_group_heartbeat.ts";
 import { GroupRight, TopicRight } from "../../security/acl/rights.ts";
-import { type Handler, handler, type RequestContext } from "../../server/registry.ts";
+import { type Handler, handler, type RequestContext } from "../../server/handlers.ts";
 import type { BrokerContext } from "../context.ts";
 import { groupRequestContext } from "../groups/request_context.ts";
 import { matchTopics } from "../groups/topic_patterns.ts";

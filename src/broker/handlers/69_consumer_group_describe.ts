@@ -5,13 +5,13 @@
 
 import { describeConsumerError } from "../../coordinator/group/consumer/describe.ts";
 import type { DescribedConsumerGroup } from "../../coordinator/group/types.ts";
-import { eachOnce } from "../../core/lists.ts";
-import { mapInGroups } from "../../core/steps.ts";
+import { eachOnce } from "../../core/collections/lists.ts";
+import { mapInGroups } from "../../core/work/steps.ts";
 import { ErrorCode } from "../../protocol/error_codes.ts";
 import { consumerGroupDescribe } from "../../protocol/messages/69_consumer_group_describe.ts";
 import { ResourceType } from "../../security/acl/names.ts";
 import { GroupRight, TopicRight } from "../../security/acl/rights.ts";
-import { type Handler, handler, type RequestContext } from "../../server/registry.ts";
+import { type Handler, handler, type RequestContext } from "../../server/handlers.ts";
 import type { BrokerContext } from "../context.ts";
 
 export function consumerGroupDescribeHandler(broker: BrokerContext): Handler {

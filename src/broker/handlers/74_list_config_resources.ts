@@ -4,7 +4,7 @@ import { ConfigResourceType, parseConfigResourceKey } from "../../metadata/image
 import { ErrorCode } from "../../protocol/error_codes.ts";
 import { listConfigResources } from "../../protocol/messages/74_list_config_resources.ts";
 import { ClusterRight } from "../../security/acl/rights.ts";
-import { type Handler, handler } from "../../server/registry.ts";
+import { type Handler, handler } from "../../server/handlers.ts";
 import type { BrokerContext } from "../context.ts";
 
 const allTypes: readonly number[] = Object.values(ConfigResourceType);

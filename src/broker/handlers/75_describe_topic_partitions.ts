@@ -1,6 +1,6 @@
 /** DescribeTopicPartitions (75): partitions of topics with their eligible leaders, page by page (KIP-966). */
 
-import { ZERO_UUID } from "../../core/uuid.ts";
+import { ZERO_UUID } from "../../core/bytes/uuid.ts";
 import { ErrorCode } from "../../protocol/error_codes.ts";
 import type { TopicImage } from "../../metadata/image.ts";
 import {
@@ -10,7 +10,7 @@ import {
 } from "../../protocol/messages/75_describe_topic_partitions.ts";
 import { ResourceType } from "../../security/acl/names.ts";
 import { TopicRight } from "../../security/acl/rights.ts";
-import { type Handler, handler } from "../../server/registry.ts";
+import { type Handler, handler } from "../../server/handlers.ts";
 import type { BrokerContext } from "../context.ts";
 import { isInternalTopic, isValidTopicName } from "../../core/topic_names.ts";
 

@@ -9,7 +9,7 @@ import {
 } from "../../protocol/messages/76_share_group_heartbeat.ts";
 import type { RequestError } from "../../protocol/refusals.ts";
 import { TopicRight } from "../../security/acl/rights.ts";
-import { type Handler, handler, type RequestContext } from "../../server/registry.ts";
+import { type Handler, handler, type RequestContext } from "../../server/handlers.ts";
 import type { BrokerContext } from "../context.ts";
 import { groupRequestContext } from "../groups/request_context.ts";
 import { checkMember, failure } from "../shares/share_requests.ts";

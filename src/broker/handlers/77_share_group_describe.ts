@@ -2,13 +2,13 @@
 
 import { describeShareError } from "../../coordinator/group/share/describe.ts";
 import type { DescribedShareGroup } from "../../coordinator/group/share/types.ts";
-import { eachOnce } from "../../core/lists.ts";
-import { mapInGroups } from "../../core/steps.ts";
+import { eachOnce } from "../../core/collections/lists.ts";
+import { mapInGroups } from "../../core/work/steps.ts";
 import { ErrorCode } from "../../protocol/error_codes.ts";
 import { shareGroupDescribe } from "../../protocol/messages/77_share_group_describe.ts";
 import { ResourceType } from "../../security/acl/names.ts";
 import { GroupRight, TopicRight } from "../../security/acl/rights.ts";
-import { type Handler, handler, type RequestContext } from "../../server/registry.ts";
+import { type Handler, handler, type RequestContext } from "../../server/handlers.ts";
 import type { BrokerContext } from "../context.ts";
 
 export function shareGroupDescribeHandler(broker: BrokerContext): Handler {

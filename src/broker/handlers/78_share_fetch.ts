@@ -11,7 +11,7 @@ import {
   type ShareFetchResponse,
 } from "../../protocol/messages/78_share_fetch.ts";
 import type { RequestError } from "../../protocol/refusals.ts";
-import { type Handler, handler, type RequestContext } from "../../server/registry.ts";
+import { type Handler, handler, type RequestContext } from "../../server/handlers.ts";
 import type { BrokerContext } from "../context.ts";
 import { CurrentLeaders } from "../current_leaders.ts";
 import { COPIED_BYTES } from "../fetch/readers.ts";

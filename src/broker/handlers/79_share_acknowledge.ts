@@ -5,7 +5,7 @@
 
 import { ErrorCode } from "../../protocol/error_codes.ts";
 import { shareAcknowledge } from "../../protocol/messages/79_share_acknowledge.ts";
-import { type Handler, handler } from "../../server/registry.ts";
+import { type Handler, handler } from "../../server/handlers.ts";
 import type { BrokerContext } from "../context.ts";
 import { CurrentLeaders } from "../current_leaders.ts";
 import { CLOSE_EPOCH } from "../shares/sessions.ts";

@@ -5,10 +5,10 @@
  */
 
 import { stateError, type StateOperation } from "../../coordinator/share/state_requests.ts";
-import { begin } from "../../core/steps.ts";
+import { begin } from "../../core/work/steps.ts";
 import { ErrorCode } from "../../protocol/error_codes.ts";
 import { ClusterRight } from "../../security/acl/rights.ts";
-import { type Handler, handler } from "../../server/registry.ts";
+import { type Handler, handler } from "../../server/handlers.ts";
 import type { BrokerContext } from "../context.ts";
 import { stateApis } from "../shares/state_client.ts";
 

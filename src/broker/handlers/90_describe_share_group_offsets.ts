@@ -4,9 +4,9 @@
  */
 
 import type { Uuid } from "../../core/ids.ts";
-import { eachOnce } from "../../core/lists.ts";
-import { mapInGroups, type Steps, waitFor } from "../../core/steps.ts";
-import { ZERO_UUID } from "../../core/uuid.ts";
+import { eachOnce } from "../../core/collections/lists.ts";
+import { mapInGroups, type Steps, waitFor } from "../../core/work/steps.ts";
+import { ZERO_UUID } from "../../core/bytes/uuid.ts";
 import { ErrorCode } from "../../protocol/error_codes.ts";
 import {
   describeShareGroupOffsets,
@@ -14,7 +14,7 @@ import {
   type DescribeShareGroupOffsetsResponse,
 } from "../../protocol/messages/90_describe_share_group_offsets.ts";
 import { GroupRight, TopicRight } from "../../security/acl/rights.ts";
-import { type Handler, handler, type RequestContext } from "../../server/registry.ts";
+import { type Handler, handler, type RequestContext } from "../../server/handlers.ts";
 import type { BrokerContext } from "../context.ts";
 import { LATEST } from "../shares/leader_calls.ts";
 

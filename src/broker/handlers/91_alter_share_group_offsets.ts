@@ -3,11 +3,11 @@
  * in these partitions (KIP-932). A missing group is created.
  */
 
-import { ZERO_UUID } from "../../core/uuid.ts";
+import { ZERO_UUID } from "../../core/bytes/uuid.ts";
 import { ErrorCode } from "../../protocol/error_codes.ts";
 import { alterShareGroupOffsets } from "../../protocol/messages/91_alter_share_group_offsets.ts";
 import { GroupRight } from "../../security/acl/rights.ts";
-import { type Handler, handler } from "../../server/registry.ts";
+import { type Handler, handler } from "../../server/handlers.ts";
 import type { BrokerContext } from "../context.ts";
 import { NO_ERROR } from "../shares/led_share.ts";
 import { partitionKey } from "../shares/sessions.ts";

@@ -1,11 +1,11 @@
 /** DeleteShareGroupOffsets (92): deletes the state of a share group without members in some topics (KIP-932). */
 
-import { eachOnce } from "../../core/lists.ts";
-import { ZERO_UUID } from "../../core/uuid.ts";
+import { eachOnce } from "../../core/collections/lists.ts";
+import { ZERO_UUID } from "../../core/bytes/uuid.ts";
 import { ErrorCode } from "../../protocol/error_codes.ts";
 import { deleteShareGroupOffsets } from "../../protocol/messages/92_delete_share_group_offsets.ts";
 import { GroupRight } from "../../security/acl/rights.ts";
-import { type Handler, handler } from "../../server/registry.ts";
+import { type Handler, handler } from "../../server/handlers.ts";
 import type { BrokerContext } from "../context.ts";
 import { NO_ERROR } from "../shares/led_share.ts";
 import { checkOffsetsChange, failure, topicToChange } from "../shares/share_requests.ts";

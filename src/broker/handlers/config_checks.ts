@@ -4,21 +4,21 @@
  * may change it see the reason.
  */
 
-import { applyChanges } from "../../config/alter.ts";
+import { applyChanges } from "../../config/changes/alter.ts";
 import { ErrorCode } from "../../protocol/error_codes.ts";
 import { alterConfigs } from "../../protocol/messages/33_alter_configs.ts";
 import { incrementalAlterConfigs } from "../../protocol/messages/44_incremental_alter_configs.ts";
 import type { Api } from "../../protocol/schema.ts";
-import { configsError } from "../../server/config_access.ts";
+import { configsError } from "../../server/access/config_access.ts";
 import {
   type AlterAnswer,
   type AlteredResource,
   type AlterRequest,
   type Verdict,
   withVerdicts,
-} from "../../server/config_verdicts.ts";
-import { loggersVerdict } from "../../server/loggers.ts";
-import type { RequestContext } from "../../server/registry.ts";
+} from "../../server/shared_apis/config_verdicts.ts";
+import { loggersVerdict } from "../../server/shared_apis/loggers.ts";
+import type { RequestContext } from "../../server/handlers.ts";
 import type { BrokerContext } from "../context.ts";
 
 const BROKER = 4;

@@ -9,11 +9,11 @@ import { ErrorCode } from "../../protocol/error_codes.ts";
 import { forwardedApis } from "../../protocol/messages/forwarded.ts";
 import { refusalOf } from "../../protocol/refusals.ts";
 import type { Api, Decoded, Encodable } from "../../protocol/schema.ts";
-import { type Handler, handler, type RequestContext } from "../../server/registry.ts";
+import { type Handler, handler, type RequestContext } from "../../server/handlers.ts";
 import type { BrokerContext } from "../context.ts";
-import { forwardToController } from "../forwarding.ts";
+import { forwardToController } from "../controller_link/forwarding.ts";
 import { checkedConfigs, configsRequest } from "./config_checks.ts";
-import { joined, partsOf, withinReach } from "../request_parts.ts";
+import { joined, partsOf, withinReach } from "../controller_link/request_parts.ts";
 
 /** In the words of the controller. */
 const TOO_MANY = {

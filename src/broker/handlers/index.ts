@@ -1,6 +1,6 @@
 /** The handlers of all APIs of a broker, except ApiVersions, which the server creates from this list. */
 
-import type { Handler } from "../../server/registry.ts";
+import type { Handler } from "../../server/handlers.ts";
 import type { BrokerContext } from "../context.ts";
 import { produceHandler } from "./00_produce.ts";
 import { fetchHandler } from "./01_fetch.ts";
@@ -51,7 +51,7 @@ import { alterShareGroupOffsetsHandler } from "./91_alter_share_group_offsets.ts
 import { deleteShareGroupOffsetsHandler } from "./92_delete_share_group_offsets.ts";
 import { findSchemaHandler } from "./1000_find_schema.ts";
 import { forwardedHandlers } from "./forwarded.ts";
-import { AuditLog } from "../../server/audit_log.ts";
+import { AuditLog } from "../../server/access/audit_log.ts";
 
 export function brokerHandlers(broker: BrokerContext): Handler[] {
   const { access, logger, platform: { clock } } = broker;

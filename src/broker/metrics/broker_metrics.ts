@@ -6,7 +6,7 @@ import { lagAt } from "../../core/lag.ts";
 import type { GroupSummary } from "../../coordinator/group/group_shard.ts";
 import type { ProducerEntry } from "../../log/producers/producer_entry.ts";
 import type { BrokerContext } from "../context.ts";
-import type { Partition } from "../partition.ts";
+import type { Partition } from "../replica/partition.ts";
 import { reportedMissing } from "../repair/damaged_replicas.ts";
 import { EndOffsetHistory } from "./end_offset_history.ts";
 import type { CoordinatedGroup, ReplicaSample } from "./partition_catalog.ts";

@@ -3,7 +3,7 @@
  * They are sampled about once a second, so appends cost nothing.
  */
 
-import { partitionPoint } from "../../core/lists.ts";
+import { partitionPoint } from "../../core/collections/lists.ts";
 
 /** How many moments of a partition are kept; older ones are merged, so that they reach far back. */
 const CAPACITY = 128;

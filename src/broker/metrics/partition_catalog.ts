@@ -4,7 +4,7 @@ import type { Group } from "../../coordinator/group/group.ts";
 import { counter, gauge, ifKnown, labelled, type Reading } from "../../metrics/catalog.ts";
 import type { GroupSample, PartitionSample } from "../../metrics/samples.ts";
 import type { PartitionTier } from "../../tier/partition_tier.ts";
-import type { Partition } from "../partition.ts";
+import type { Partition } from "../replica/partition.ts";
 import type { BrokerMetrics } from "./broker_metrics.ts";
 
 /** The input of a partition's rows. */

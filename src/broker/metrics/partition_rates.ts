@@ -1,8 +1,8 @@
 /** How busy each partition is: what went in and out of it in the last minute or two. */
 
-import { every } from "../../platform/every.ts";
+import { every } from "../../platform/time/every.ts";
 import type { Clock, Timer, Timers } from "../../platform/platform.ts";
-import type { Partition } from "../partition.ts";
+import type { Partition } from "../replica/partition.ts";
 
 const SAMPLE_MS = 60_000;
 

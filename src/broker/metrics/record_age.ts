@@ -1,9 +1,9 @@
 /** The age of a record, from data in memory: metrics never read the disk. */
 
-import type { Long } from "../../core/long.ts";
-import { partitionPoint } from "../../core/lists.ts";
+import type { Long } from "../../core/bytes/long.ts";
+import { partitionPoint } from "../../core/collections/lists.ts";
 import type { PartitionLog } from "../../log/partition_log.ts";
-import type { Segment } from "../../log/segment.ts";
+import type { Segment } from "../../log/segments/segment.ts";
 
 /** The newest timestamp, in Unix milliseconds, that is not behind the record at `offset`; null when none is known. */
 export function timestampBefore(log: PartitionLog, offset: number): number | null {

@@ -5,17 +5,17 @@
 
 import type { TopicConfig } from "../../config/table.ts";
 import { isInternalTopic } from "../../core/topic_names.ts";
-import type { AppendRefused, SoundRecords } from "../../log/append_result.ts";
+import type { AppendRefused, SoundRecords } from "../../log/append/append_result.ts";
 import type { VerificationGuard } from "../../log/producers/producer_state.ts";
 import { ErrorCode } from "../../protocol/error_codes.ts";
 import { PROGRAMS_TOPIC } from "../../protocol/records/stream_programs.ts";
 import { BatchCursor, verifyBatch } from "../../records/batch.ts";
 import type { BrokerContext } from "../context.ts";
-import type { Partition } from "../partition.ts";
-import type { Attempt, PartitionData } from "../produced_batches.ts";
-import { mayWritePrograms, signedBatch } from "../program_records.ts";
-import { inTopicCodec, type ReadyBatch } from "../recompression.ts";
-import { type SchemaRules, schemaRulesOf } from "../schema_rules.ts";
+import type { Partition } from "../replica/partition.ts";
+import type { Attempt, PartitionData } from "./produced_batches.ts";
+import { mayWritePrograms, signedBatch } from "./program_records.ts";
+import { inTopicCodec, type ReadyBatch } from "./recompression.ts";
+import { type SchemaRules, schemaRulesOf } from "./schema_rules.ts";
 import { admissionRefusal } from "../transactions/errors.ts";
 
 export const ACKS_ALL = -1;

@@ -7,8 +7,8 @@ import type { OffsetRange } from "../../log/damage/integrity.ts";
 import { isPlaceholder } from "../../log/damage/placeholder.ts";
 import type { Copy } from "../../log/damage/segment_repair.ts";
 import { BatchCursor, type BatchView } from "../../records/batch.ts";
-import { StoreError } from "../../tier/object_store.ts";
-import type { Partition } from "../partition.ts";
+import { StoreError } from "../../tier/store/object_store.ts";
+import type { Partition } from "../replica/partition.ts";
 import { commonEnd, historyOf, type OtherReplicas, type ReplicaAnswer } from "./other_replicas.ts";
 import { REPAIR_BYTES } from "./repair_reads.ts";
 

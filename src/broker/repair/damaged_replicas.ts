@@ -6,17 +6,17 @@
  */
 
 import type { NodeId } from "../../core/ids.ts";
-import { LimitedRuns } from "../../core/limited_runs.ts";
+import { LimitedRuns } from "../../core/work/limited_runs.ts";
 import type { Logger } from "../../core/logger.ts";
 import { isReported, isUnreadable, type OffsetRange } from "../../log/damage/integrity.ts";
 import { repairSegments } from "../../log/damage/segment_repair.ts";
 import type { LogManager } from "../../log/log_manager.ts";
 import type { PartitionLog } from "../../log/partition_log.ts";
-import { isAboutRemoved } from "../../log/segment.ts";
+import { isAboutRemoved } from "../../log/segments/segment.ts";
 import { directoryOf, LOST_DIRECTORY } from "../../metadata/directories.ts";
 import { DiskError } from "../../platform/disk.ts";
 import type { Platform } from "../../platform/platform.ts";
-import type { Partition } from "../partition.ts";
+import type { Partition } from "../replica/partition.ts";
 import { findCopy } from "./copy_source.ts";
 import { checkEnd } from "./end_check.ts";
 import type { OtherReplicas } from "./other_replicas.ts";

@@ -7,7 +7,7 @@
 import type { NodeId } from "../../core/ids.ts";
 import { rangeText } from "../../log/damage/integrity.ts";
 import { BatchView } from "../../records/batch.ts";
-import type { Partition } from "../partition.ts";
+import type { Partition } from "../replica/partition.ts";
 import {
   commonEnd,
   historyOf,

@@ -3,13 +3,13 @@
 import { messageOf } from "../../core/errors.ts";
 import type { NodeId } from "../../core/ids.ts";
 import type { Logger } from "../../core/logger.ts";
-import type { EpochEntry } from "../../log/leader_epoch_cache.ts";
+import type { EpochEntry } from "../../log/files/leader_epoch_cache.ts";
 import type { Timers } from "../../platform/platform.ts";
-import { within } from "../../platform/within.ts";
+import { within } from "../../platform/time/within.ts";
 import { ErrorCode, errorInfo } from "../../protocol/error_codes.ts";
 import { fetch } from "../../protocol/messages/01_fetch.ts";
 import { BatchCursor, verifyBatch } from "../../records/batch.ts";
-import type { Partition } from "../partition.ts";
+import type { Partition } from "../replica/partition.ts";
 import type { Peers } from "../peers.ts";
 
 /** Kafka lets a request with this id read from followers too, up to their high watermark. */

@@ -7,7 +7,7 @@ import { ErrorCode } from "../../protocol/error_codes.ts";
 import type { FetchRequest, FetchResponse } from "../../protocol/messages/01_fetch.ts";
 import { NO_RECORDS } from "../../log/read/log_read.ts";
 import { ClusterRight } from "../../security/acl/rights.ts";
-import type { RequestContext } from "../../server/registry.ts";
+import type { RequestContext } from "../../server/handlers.ts";
 import type { BrokerContext } from "../context.ts";
 
 /** The most bytes in a response, beyond its first batch. */

@@ -3,7 +3,7 @@
  * the leader does not know yet, and those to remove. Idle partitions cost nothing.
  */
 
-import { addTo } from "../../core/lists.ts";
+import { addTo } from "../../core/collections/lists.ts";
 import type { Uuid } from "../../core/ids.ts";
 import type { fetch } from "../../protocol/messages/01_fetch.ts";
 import type { Encodable } from "../../protocol/schema.ts";

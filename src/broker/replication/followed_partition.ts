@@ -3,13 +3,13 @@
  * responses. A new epoch gets a new object, so that late responses for the old one are ignored.
  */
 
-import type { ByteQuota } from "../../core/byte_quota.ts";
-import type { AppendResult } from "../../log/append_result.ts";
+import type { ByteQuota } from "../../core/work/byte_quota.ts";
+import type { AppendResult } from "../../log/append/append_result.ts";
 import { ErrorCode } from "../../protocol/error_codes.ts";
 import type { fetch } from "../../protocol/messages/01_fetch.ts";
 import type { Decoded } from "../../protocol/schema.ts";
 import { BatchView } from "../../records/batch.ts";
-import type { Partition } from "../partition.ts";
+import type { Partition } from "../replica/partition.ts";
 import type { ReplicationQuotas } from "./replication_quota.ts";
 
 /** A partition in a Fetch response. */

@@ -6,8 +6,8 @@
 
 import { messageOf } from "../../core/errors.ts";
 import type { NodeId, Uuid } from "../../core/ids.ts";
-import { runSteps } from "../../core/runner.ts";
-import type { PlainSteps } from "../../core/steps.ts";
+import { runSteps } from "../../core/work/runner.ts";
+import type { PlainSteps } from "../../core/work/steps.ts";
 import type { LeaderRecoveryState } from "../../metadata/image.ts";
 import type { Platform, Timer } from "../../platform/platform.ts";
 import { ErrorCode, errorInfo } from "../../protocol/error_codes.ts";
@@ -15,8 +15,8 @@ import { alterPartition } from "../../protocol/messages/56_alter_partition.ts";
 import type { Decoded } from "../../protocol/schema.ts";
 import type { BrokerContext } from "../context.ts";
 import type { BrokerCounters } from "../../metrics/traffic.ts";
-import type { Partition } from "../partition.ts";
-import type { IsrProposal } from "../partition_context.ts";
+import type { Partition } from "../replica/partition.ts";
+import type { IsrProposal } from "../replica/partition_context.ts";
 
 export interface IsrManagerParts
   extends Pick<BrokerContext, "channel" | "logger">, Pick<Platform, "clock" | "timers"> {

@@ -5,16 +5,16 @@
  * wait for the idle ones.
  */
 
-import { ClientConnection, type ClientConnectionOptions } from "../../client/connection.ts";
+import { ClientConnection, type ClientConnectionOptions } from "../../client/connection/connection.ts";
 import { messageOf } from "../../core/errors.ts";
 import type { NodeId, Uuid } from "../../core/ids.ts";
 import type { Logger } from "../../core/logger.ts";
-import type { Address } from "../../platform/network.ts";
+import type { Address } from "../../platform/network/network.ts";
 import type { Timer } from "../../platform/platform.ts";
 import { ErrorCode, errorInfo } from "../../protocol/error_codes.ts";
 import { fetch } from "../../protocol/messages/01_fetch.ts";
 import type { Decoded } from "../../protocol/schema.ts";
-import type { Partition } from "../partition.ts";
+import type { Partition } from "../replica/partition.ts";
 import { FetchRequests } from "./fetch_requests.ts";
 import { type FetchedData, FollowedPartition } from "./followed_partition.ts";
 import { backoffAfter, LogRepairs } from "./log_repairs.ts";

@@ -1,6 +1,6 @@
 /** The start and end offsets of a leader's log, requested by a follower (ListOffsets). */
 
-import type { ClientConnection } from "../../client/connection.ts";
+import type { ClientConnection } from "../../client/connection/connection.ts";
 import type { NodeId } from "../../core/ids.ts";
 import { ErrorCode, errorInfo } from "../../protocol/error_codes.ts";
 import { listOffsets } from "../../protocol/messages/02_list_offsets.ts";

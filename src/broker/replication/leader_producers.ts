@@ -3,7 +3,7 @@
  * a batch that is sent again for a new one, if it became the leader. Kafka's followers get them from remote storage.
  */
 
-import type { ClientConnection } from "../../client/connection.ts";
+import type { ClientConnection } from "../../client/connection/connection.ts";
 import type { NodeId } from "../../core/ids.ts";
 import { ErrorCode, errorInfo } from "../../protocol/error_codes.ts";
 import { fetchSnapshot } from "../../protocol/messages/59_fetch_snapshot.ts";

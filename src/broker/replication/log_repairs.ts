@@ -3,7 +3,7 @@
  * the leader's log start, or waits. A partition under repair is not fetched; the others continue.
  */
 
-import type { ClientConnection } from "../../client/connection.ts";
+import type { ClientConnection } from "../../client/connection/connection.ts";
 import { messageOf } from "../../core/errors.ts";
 import type { NodeId } from "../../core/ids.ts";
 import type { Logger } from "../../core/logger.ts";

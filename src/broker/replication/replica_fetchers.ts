@@ -5,7 +5,7 @@
 
 import type { NodeId } from "../../core/ids.ts";
 import { NO_NODE } from "../../core/ids.ts";
-import type { Partition } from "../partition.ts";
+import type { Partition } from "../replica/partition.ts";
 import type { LeaderFetcher } from "./leader_fetcher.ts";
 
 interface Place {

@@ -2,11 +2,11 @@
 
 import type { BrokerConfig } from "../../config/broker_config.ts";
 import type { NodeId } from "../../core/ids.ts";
-import type { Network } from "../../platform/network.ts";
+import type { Network } from "../../platform/network/network.ts";
 import type { Platform } from "../../platform/platform.ts";
 import type { ClientLogin } from "../../security/sasl/client_login.ts";
 import type { BrokerContext } from "../context.ts";
-import type { Partition } from "../partition.ts";
+import type { Partition } from "../replica/partition.ts";
 import { peerAddress } from "../broker_address.ts";
 import { IsrManager } from "./isr_manager.ts";
 import { type FetcherSettings, LeaderFetcher, MAX_IN_FLIGHT } from "./leader_fetcher.ts";

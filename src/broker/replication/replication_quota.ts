@@ -1,7 +1,7 @@
 /** The quotas for replicas that are out of sync (KIP-73), and which replicas they hold for. */
 
 import type { TopicConfig } from "../../config/table.ts";
-import type { ByteQuota } from "../../core/byte_quota.ts";
+import type { ByteQuota } from "../../core/work/byte_quota.ts";
 
 /** Both sides of a broker's replication. */
 export interface ReplicationQuotas {

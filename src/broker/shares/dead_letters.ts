@@ -5,12 +5,12 @@
  */
 
 import { messageOf } from "../../core/errors.ts";
-import { runSteps } from "../../core/runner.ts";
-import type { Steps } from "../../core/steps.ts";
-import { encodeUtf8 } from "../../core/utf8.ts";
+import { runSteps } from "../../core/work/runner.ts";
+import type { Steps } from "../../core/work/steps.ts";
+import { encodeUtf8 } from "../../core/bytes/utf8.ts";
 import type { DeadLetters } from "../../coordinator/share/share_partition.ts";
 import { configResourceKey, ConfigResourceType, type TopicImage } from "../../metadata/image.ts";
-import { backoffMs } from "../../platform/backoff.ts";
+import { backoffMs } from "../../platform/time/backoff.ts";
 import { ErrorCode, errorInfo } from "../../protocol/error_codes.ts";
 import { DeadLetterHeader } from "../../protocol/records/queue_headers.ts";
 import { BatchBuilder, type RecordToAppend } from "../../records/batch_builder.ts";

@@ -1,9 +1,9 @@
 /** The requests that share groups send to the leaders of partitions, which may be this broker: ListOffsets and Produce. */
 
-import { ByteReader, ByteWriter } from "../../core/bytes.ts";
+import { ByteReader, ByteWriter } from "../../core/bytes/bytes.ts";
 import { messageOf } from "../../core/errors.ts";
-import { runSteps } from "../../core/runner.ts";
-import { outcomeOf } from "../../core/steps.ts";
+import { runSteps } from "../../core/work/runner.ts";
+import { outcomeOf } from "../../core/work/steps.ts";
 import type { TopicImage } from "../../metadata/image.ts";
 import { codecOf } from "../../protocol/codec.ts";
 import { ErrorCode } from "../../protocol/error_codes.ts";
@@ -12,7 +12,7 @@ import { listOffsets } from "../../protocol/messages/02_list_offsets.ts";
 import type { RequestError } from "../../protocol/refusals.ts";
 import type { Api, Decoded, Encodable, Message } from "../../protocol/schema.ts";
 import { NODE } from "../../security/principal.ts";
-import type { ConnectionInfo, Handler } from "../../server/registry.ts";
+import type { ConnectionInfo, Handler } from "../../server/handlers.ts";
 import type { BrokerContext } from "../context.ts";
 import { produceHandler } from "../handlers/00_produce.ts";
 import { listOffsetsHandler } from "../handlers/02_list_offsets.ts";

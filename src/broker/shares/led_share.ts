@@ -8,13 +8,13 @@ import { type AcknowledgementBatch, invalidState } from "../../coordinator/share
 import { SharePartition } from "../../coordinator/share/share_partition.ts";
 import type { ShareKey, StateResponse } from "../../coordinator/share/state_requests.ts";
 import type { StateWrite } from "../../coordinator/share/types.ts";
-import { isoDurationMs } from "../../config/rules.ts";
+import { isoDurationMs } from "../../config/changes/rules.ts";
 import type { Timer } from "../../platform/platform.ts";
 import { ErrorCode, errorInfo } from "../../protocol/error_codes.ts";
 import type { RequestError } from "../../protocol/refusals.ts";
 import type { BrokerContext } from "../context.ts";
 import type { FetchWaiter } from "../fetch/watch.ts";
-import type { Partition } from "../partition.ts";
+import type { Partition } from "../replica/partition.ts";
 import { DeadLetterWriter } from "./dead_letters.ts";
 import { EARLIEST, LATEST } from "./leader_calls.ts";
 import type { ShareConfig } from "./share_config.ts";

@@ -6,9 +6,9 @@
 import type { Uuid } from "../../core/ids.ts";
 import { configResourceKey, ConfigResourceType, type MetadataImage } from "../../metadata/image.ts";
 import { ErrorCode } from "../../protocol/error_codes.ts";
-import type { ConnectionInfo } from "../../server/registry.ts";
+import type { ConnectionInfo } from "../../server/handlers.ts";
 import type { BrokerContext } from "../context.ts";
-import type { Partition } from "../partition.ts";
+import type { Partition } from "../replica/partition.ts";
 import { LedShare } from "./led_share.ts";
 import { type ShareConfig, shareConfigOf, shareVersion } from "./share_config.ts";
 

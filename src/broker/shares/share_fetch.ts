@@ -3,9 +3,9 @@
  * reads only about as much as it may acquire, and returns only the batches with acquired records.
  */
 
-import type { BytesSource } from "../../core/byte_writer.ts";
-import { runSteps } from "../../core/runner.ts";
-import type { Steps } from "../../core/steps.ts";
+import type { BytesSource } from "../../core/bytes/byte_writer.ts";
+import { runSteps } from "../../core/work/runner.ts";
+import type { Steps } from "../../core/work/steps.ts";
 import type { AcquiredRange, Acquisition, Demand } from "../../coordinator/share/acquisition.ts";
 import type { Timer } from "../../platform/platform.ts";
 import { ErrorCode } from "../../protocol/error_codes.ts";

@@ -1,17 +1,17 @@
 /** Reads the log of a partition for a share group, from the disk or from remote storage. */
 
-import { encodeUtf8 } from "../../core/utf8.ts";
-import { type Steps, waitFor } from "../../core/steps.ts";
-import type { Long } from "../../core/long.ts";
+import { encodeUtf8 } from "../../core/bytes/utf8.ts";
+import { type Steps, waitFor } from "../../core/work/steps.ts";
+import type { Long } from "../../core/bytes/long.ts";
 import type { OfferedBatch, OfferedRecord } from "../../coordinator/share/acquisition.ts";
 import { ErrorCode } from "../../protocol/error_codes.ts";
 import { DELIVER_AT_HEADER } from "../../protocol/records/queue_headers.ts";
 import { batches, type BatchView } from "../../records/batch.ts";
-import { crc32c } from "../../records/crc32c.ts";
+import { crc32c } from "../../records/checksums/crc32c.ts";
 import { RecordCursor } from "../../records/record.ts";
 import type { BrokerContext } from "../context.ts";
 import { type PartitionReadOptions, readPartition } from "../fetch/partition_reads.ts";
-import type { Partition } from "../partition.ts";
+import type { Partition } from "../replica/partition.ts";
 
 export interface ReadBatch extends OfferedBatch {
   readonly view: BatchView;

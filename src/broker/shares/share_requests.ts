@@ -11,7 +11,7 @@ import { ErrorCode } from "../../protocol/error_codes.ts";
 import type { ShareAcknowledgeRequest } from "../../protocol/messages/79_share_acknowledge.ts";
 import type { RequestError } from "../../protocol/refusals.ts";
 import { GroupRight, type Right, TopicRight } from "../../security/acl/rights.ts";
-import type { RequestContext } from "../../server/registry.ts";
+import type { RequestContext } from "../../server/handlers.ts";
 import type { BrokerContext } from "../context.ts";
 import { NO_ERROR } from "./led_share.ts";
 import { partitionKey, type ShareSession } from "./sessions.ts";

@@ -12,8 +12,8 @@ import {
   type StateOperation,
   type StateResponse,
 } from "../../coordinator/share/state_requests.ts";
-import { backoffMs } from "../../platform/backoff.ts";
-import { within } from "../../platform/within.ts";
+import { backoffMs } from "../../platform/time/backoff.ts";
+import { within } from "../../platform/time/within.ts";
 import { ErrorCode } from "../../protocol/error_codes.ts";
 import { initializeShareGroupState } from "../../protocol/messages/83_initialize_share_group_state.ts";
 import { readShareGroupState } from "../../protocol/messages/84_read_share_group_state.ts";

@@ -1,7 +1,7 @@
 /** The share coordinator of a broker: a shard for each `__share_group_state` partition that is led here. */
 
 import type { BrokerConfig } from "../../config/broker_config.ts";
-import { ByteReader } from "../../core/bytes.ts";
+import { ByteReader } from "../../core/bytes/bytes.ts";
 import { SHARE_STATE_TOPIC } from "../../core/topic_names.ts";
 import {
   nameOf,
@@ -31,7 +31,7 @@ import { visitRecords } from "../coordination/log_replay.ts";
 import { ShardRunner } from "../coordination/shard_runner.ts";
 import type { KeyValue } from "../coordination/shard_writer.ts";
 import { decodeValue, encodeRecord } from "../groups/group_records.ts";
-import type { Partition } from "../partition.ts";
+import type { Partition } from "../replica/partition.ts";
 
 /** Kafka's numbers of the record types. Both have keys of the same form. */
 const SNAPSHOT = 0;

@@ -4,13 +4,13 @@ import { isAlive } from "../../metadata/image.ts";
 import { type StoreUse, storeUseOf } from "../../metadata/store_use.ts";
 import { DiskError } from "../../platform/disk.ts";
 import type { Timer } from "../../platform/platform.ts";
-import { within } from "../../platform/within.ts";
+import { within } from "../../platform/time/within.ts";
 import { MAX_RENEWAL_MS } from "../../tier/history/claim.ts";
 import { History } from "../../tier/history/history.ts";
 import { WriterStore } from "../../tier/history/writer_store.ts";
-import { MarkedStore } from "../../tier/marked_store.ts";
-import { type ObjectStore, StoreError } from "../../tier/object_store.ts";
-import type { StoreNote } from "../../tier/store_note.ts";
+import { MarkedStore } from "../../tier/store/marked_store.ts";
+import { type ObjectStore, StoreError } from "../../tier/store/object_store.ts";
+import type { StoreNote } from "../../tier/store/store_note.ts";
 import { TIER_TIMES, type TierTimes } from "../../tier/tier_times.ts";
 import type { TieringServices } from "./tiering.ts";
 

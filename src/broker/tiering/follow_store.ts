@@ -8,13 +8,13 @@ import { readHistory } from "../../tier/history/claim.ts";
 import { History } from "../../tier/history/history.ts";
 import { hasSameBatch } from "../../tier/history/log_comparison.ts";
 import type { StoreRights } from "../../tier/history/store_rights.ts";
-import { type ObjectStore, StoreError } from "../../tier/object_store.ts";
+import { type ObjectStore, StoreError } from "../../tier/store/object_store.ts";
 import type { PartitionTier } from "../../tier/partition_tier.ts";
-import { indexOfOffset, storedUpTo } from "../../tier/segments_in_force.ts";
-import type { Stretch } from "../../tier/stretch.ts";
-import { StretchLoader } from "../../tier/stretch_loader.ts";
+import { indexOfOffset, storedUpTo } from "../../tier/catalogue/segments_in_force.ts";
+import type { Stretch } from "../../tier/read/stretch.ts";
+import { StretchLoader } from "../../tier/read/stretch_loader.ts";
 import { TIER_TIMES } from "../../tier/tier_times.ts";
-import type { Partition } from "../partition.ts";
+import type { Partition } from "../replica/partition.ts";
 import { readChanges, type VersionOf } from "./store_changes.ts";
 import type { TieringServices } from "./tiering.ts";
 

@@ -8,11 +8,11 @@ import { messageOf } from "../../core/errors.ts";
 import type { Uuid } from "../../core/ids.ts";
 import type { MetadataChange } from "../../metadata/change.ts";
 import type { Timer } from "../../platform/platform.ts";
-import { clustersIn } from "../../tier/marked_store.ts";
-import { partitionPrefix, topicIdOfFolder } from "../../tier/object_keys.ts";
-import { StoreError } from "../../tier/object_store.ts";
+import { clustersIn } from "../../tier/store/marked_store.ts";
+import { partitionPrefix, topicIdOfFolder } from "../../tier/catalogue/object_keys.ts";
+import { StoreError } from "../../tier/store/object_store.ts";
 import { TIER_TIMES } from "../../tier/tier_times.ts";
-import type { Partition } from "../partition.ts";
+import type { Partition } from "../replica/partition.ts";
 import type { TieringParts } from "./tiering.ts";
 
 /** A folder goes at its second search, so the first one is early. */

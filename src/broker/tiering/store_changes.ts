@@ -5,11 +5,11 @@
 
 import { DecodeError } from "../../core/errors.ts";
 import type { Uuid } from "../../core/ids.ts";
-import { addTo } from "../../core/lists.ts";
-import { decodeCheckpoint, encodeCheckpoint } from "../../log/checkpoint_file.ts";
+import { addTo } from "../../core/collections/lists.ts";
+import { decodeCheckpoint, encodeCheckpoint } from "../../log/files/checkpoint_file.ts";
 import type { Timer } from "../../platform/platform.ts";
-import { CLUSTERS } from "../../tier/marked_store.ts";
-import { contentOf, getIfPresent, type ObjectStore, StoreError } from "../../tier/object_store.ts";
+import { CLUSTERS } from "../../tier/store/marked_store.ts";
+import { contentOf, getIfPresent, type ObjectStore, StoreError } from "../../tier/store/object_store.ts";
 import type { TieringParts } from "./tiering.ts";
 
 /** The object is stored at most this many times in a `remote.log.manager.task.interval.ms`. */

@@ -1,10 +1,10 @@
 /** What this broker's configs allow in its use of remote storage: quotas, and space for what was read there. */
 
-import { join } from "../../log/paths.ts";
+import { join } from "../../log/files/paths.ts";
 import type { ReadBuffers } from "../../log/read/read_buffers.ts";
-import { CachedStore } from "../../tier/cached_store.ts";
-import type { ObjectStore } from "../../tier/object_store.ts";
-import { ReadCache } from "../../tier/read_cache.ts";
+import { CachedStore } from "../../tier/store/cached_store.ts";
+import type { ObjectStore } from "../../tier/store/object_store.ts";
+import { ReadCache } from "../../tier/store/read_cache.ts";
 import { StoreQuota } from "./store_quota.ts";
 import type { TieringParts } from "./tiering.ts";
 

@@ -2,10 +2,10 @@
 
 import type { Random } from "../../platform/platform.ts";
 import { newObjectId } from "../../tier/history/history.ts";
-import { offsetOfStart, partitionPrefix, startKey } from "../../tier/object_keys.ts";
-import { contentOf } from "../../tier/object_store.ts";
-import type { RemovalParts } from "../../tier/removal.ts";
-import type { Partition } from "../partition.ts";
+import { offsetOfStart, partitionPrefix, startKey } from "../../tier/catalogue/object_keys.ts";
+import { contentOf } from "../../tier/store/object_store.ts";
+import type { RemovalParts } from "../../tier/catalogue/removal.ts";
+import type { Partition } from "../replica/partition.ts";
 
 export interface StoredRemovalParts extends RemovalParts {
   readonly random: Random;

@@ -3,7 +3,7 @@
  * or is deleted. All markers that one turn of the loop decides go to another broker in one request.
  */
 
-import { addTo } from "../../core/lists.ts";
+import { addTo } from "../../core/collections/lists.ts";
 import { messageOf } from "../../core/errors.ts";
 import { NO_NODE, type NodeId } from "../../core/ids.ts";
 import type { TopicPartition } from "../../coordinator/transaction/partition_set.ts";

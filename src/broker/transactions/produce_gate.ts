@@ -4,13 +4,13 @@
  * a partition asks the coordinator; requests behind it on the same connection wait.
  */
 
-import type { Steps } from "../../core/steps.ts";
+import type { Steps } from "../../core/work/steps.ts";
 import { BatchCursor } from "../../records/batch.ts";
 import { ErrorCode } from "../../protocol/error_codes.ts";
 import type { ProduceRequest } from "../../protocol/messages/00_produce.ts";
 import type { VerificationGuard } from "../../log/producers/producer_state.ts";
 import { TopicRight } from "../../security/acl/rights.ts";
-import type { RequestContext } from "../../server/registry.ts";
+import type { RequestContext } from "../../server/handlers.ts";
 import type { BrokerContext } from "../context.ts";
 import { admission } from "./admission.ts";
 

@@ -24,7 +24,7 @@ import type {
 import { possibleReplicas, type TopicToCreate } from "../auto_topics.ts";
 import { type CoordinatorParts, LedShards } from "../coordination/led_shards.ts";
 import type { WithoutToken } from "../coordination/shard_runner.ts";
-import type { Partition } from "../partition.ts";
+import type { Partition } from "../replica/partition.ts";
 import type { Peers } from "../peers.ts";
 import type { ProducerIds } from "../producer_ids.ts";
 import { MarkerSender } from "./marker_sender.ts";

@@ -3,7 +3,7 @@
  * the value.
  */
 
-import { ByteReader, ByteWriter } from "../../core/bytes.ts";
+import { ByteReader, ByteWriter } from "../../core/bytes/bytes.ts";
 import { DecodeError } from "../../core/errors.ts";
 import { PartitionSet } from "../../coordinator/transaction/partition_set.ts";
 import type {

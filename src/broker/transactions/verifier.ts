@@ -4,7 +4,7 @@
  * questions of one turn of the event loop for the same broker are sent in one request.
  */
 
-import type { Long } from "../../core/long.ts";
+import type { Long } from "../../core/bytes/long.ts";
 import { messageOf } from "../../core/errors.ts";
 import type { NodeId } from "../../core/ids.ts";
 import type { Platform } from "../../platform/platform.ts";

@@ -2,8 +2,8 @@
 
 import { addAcls } from "../../admin/access/acls.ts";
 import { defineCommand } from "../command.ts";
-import { connectionFlags, withCluster } from "../connect.ts";
-import { message, toggle } from "../options.ts";
+import { connectionFlags, withCluster } from "../shared/connection/connect.ts";
+import { message, toggle } from "../shared/values/options.ts";
 import { hostOption, operationsArgument, resourceArguments, userArgument } from "./values.ts";
 
 export const addCommand = defineCommand({

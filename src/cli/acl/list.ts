@@ -2,8 +2,8 @@
 
 import { listAcls } from "../../admin/access/acls.ts";
 import { defineCommand } from "../command.ts";
-import { resultFlags, withCluster } from "../connect.ts";
-import { message, option, optional, string } from "../options.ts";
+import { resultFlags, withCluster } from "../shared/connection/connect.ts";
+import { message, option, optional, string } from "../shared/values/options.ts";
 import { anyResources, printRules } from "./values.ts";
 
 export const listCommand = defineCommand({

@@ -2,8 +2,8 @@
 
 import { removeAcls } from "../../admin/access/acls.ts";
 import { defineCommand } from "../command.ts";
-import { resultFlags, withCluster } from "../connect.ts";
-import { message } from "../options.ts";
+import { resultFlags, withCluster } from "../shared/connection/connect.ts";
+import { message } from "../shared/values/options.ts";
 import { hostOption, operationsArgument, printRules, resourceArguments, userArgument } from "./values.ts";
 
 export const removeCommand = defineCommand({

@@ -2,8 +2,17 @@
 
 import { type AclRule, parseOperation } from "../../admin/access/acls.ts";
 import type { CliContext } from "../context.ts";
-import { argument, message, multiple, option, optional, someArguments, string, valueOf } from "../options.ts";
-import { printResult } from "../output.ts";
+import {
+  argument,
+  message,
+  multiple,
+  option,
+  optional,
+  someArguments,
+  string,
+  valueOf,
+} from "../shared/values/options.ts";
+import { printResult } from "../shared/terminal/output.ts";
 import { parseResource } from "../../admin/access/resource.ts";
 
 export const userArgument = argument(string({ metavar: "USER" }), {

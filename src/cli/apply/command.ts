@@ -2,8 +2,8 @@
 
 import { defineCommand, type ValuesOf } from "../command.ts";
 import { yesFlag } from "../confirm.ts";
-import { argument, choice, message, multiple, option, string, toggle } from "../options.ts";
-import { outputFlags } from "../output.ts";
+import { argument, choice, message, multiple, option, string, toggle } from "../shared/values/options.ts";
+import { outputFlags } from "../shared/terminal/output.ts";
 import { registryFlags, type RegistryOptions } from "../shared/schemas/registry.ts";
 
 const applyFlags = {

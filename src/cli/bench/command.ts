@@ -1,9 +1,18 @@
 /** `sluice bench`. */
 
 import { defineCommand, type ValuesOf } from "../command.ts";
-import { argument, duration, integer, message, option, optional, string, withDefault } from "../options.ts";
+import {
+  argument,
+  duration,
+  integer,
+  message,
+  option,
+  optional,
+  string,
+  withDefault,
+} from "../shared/values/options.ts";
 import { producerFlags, recordRate } from "../shared/records/producer_flags.ts";
-import { type ConnectionOptions, resultFlags } from "../connect.ts";
+import { type ConnectionOptions, resultFlags } from "../shared/connection/connect.ts";
 
 const flags = {
   topic: argument(string({ metavar: "TOPIC" })),

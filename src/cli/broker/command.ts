@@ -3,7 +3,7 @@
 import { UsageError } from "../../core/errors.ts";
 import { defineCommand } from "../command.ts";
 import type { CliContext } from "../context.ts";
-import { message } from "../options.ts";
+import { message } from "../shared/values/options.ts";
 import { brokerFlags, nodeFlags, type NodeOptions } from "../shared/node/flags.ts";
 
 async function run(options: NodeOptions, context: CliContext): Promise<number> {

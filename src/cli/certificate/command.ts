@@ -1,7 +1,15 @@
 /** `sluice certificate`: its flags. */
 
 import { defineCommand, type ValuesOf } from "../command.ts";
-import { argument, integer, message, multiple, option, string, withDefault } from "../options.ts";
+import {
+  argument,
+  integer,
+  message,
+  multiple,
+  option,
+  string,
+  withDefault,
+} from "../shared/values/options.ts";
 
 const flags = {
   nodes: multiple(argument(string({ metavar: "NODE" }))),

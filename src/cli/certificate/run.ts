@@ -3,8 +3,8 @@
 import { UsageError } from "../../core/errors.ts";
 import { type Identity, issue, makeAuthority } from "../../security/certificates/issue.ts";
 import { type CliContext, print } from "../context.ts";
-import { readTextFile } from "../files.ts";
-import { shellWord } from "../shell_word.ts";
+import { readTextFile } from "../shared/terminal/files.ts";
+import { shellWord } from "../shared/values/shell_word.ts";
 import type { CertificateOptions } from "./command.ts";
 
 const AUTHORITY_DAYS = 3650;

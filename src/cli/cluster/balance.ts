@@ -1,11 +1,11 @@
 /** `sluice cluster balance`. */
 
-import { balanceFacts } from "../../client/admin/balance_input.ts";
+import { balanceFacts } from "../../client/admin/moves/balance_input.ts";
 import { planBalance } from "../../placement/balance_plan.ts";
 import { defineCommand } from "../command.ts";
-import { resultFlags, withCluster } from "../connect.ts";
+import { resultFlags, withCluster } from "../shared/connection/connect.ts";
 import { ExitCode, tell } from "../context.ts";
-import { integer, message, option, optional, toggle } from "../options.ts";
+import { integer, message, option, optional, toggle } from "../shared/values/options.ts";
 import { moveFlags } from "../shared/moves/flags.ts";
 import { movePartitions } from "../shared/moves/move_partitions.ts";
 import { movesOfPlan, printMoves, tellPlan } from "../shared/moves/moves.ts";

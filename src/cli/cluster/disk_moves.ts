@@ -5,11 +5,11 @@ import {
   type DirectoryWanted,
   moveToDirectories,
   throttleDirectories,
-} from "../../client/admin/disk_moves.ts";
+} from "../../client/admin/moves/disk_moves.ts";
 import type { Cluster } from "../../client/cluster.ts";
 import { keyOf } from "../../client/group/topic_partitions.ts";
-import { humanBytes } from "../../core/amounts.ts";
-import { sum } from "../../core/lists.ts";
+import { humanBytes } from "../../core/text/amounts.ts";
+import { sum } from "../../core/collections/lists.ts";
 import { ErrorCode } from "../../protocol/error_codes.ts";
 import { type CliContext, ExitCode } from "../context.ts";
 import { exitCodeForOutcomes } from "../refused.ts";

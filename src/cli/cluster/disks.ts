@@ -1,14 +1,14 @@
 /** `sluice cluster disks`. */
 
 import { describeLogDirs, type LogDirDescription } from "../../client/admin/cluster.ts";
-import type { DirectoryWanted } from "../../client/admin/disk_moves.ts";
+import type { DirectoryWanted } from "../../client/admin/moves/disk_moves.ts";
 import { UsageError } from "../../core/errors.ts";
-import { sum } from "../../core/lists.ts";
+import { sum } from "../../core/collections/lists.ts";
 import { defineCommand } from "../command.ts";
-import { resultFlags, withCluster } from "../connect.ts";
+import { resultFlags, withCluster } from "../shared/connection/connect.ts";
 import { ExitCode } from "../context.ts";
-import { message, multiple, option, valueOf } from "../options.ts";
-import { printResult, sizeCell } from "../output.ts";
+import { message, multiple, option, valueOf } from "../shared/values/options.ts";
+import { printResult, sizeCell } from "../shared/terminal/output.ts";
 import { moveBetweenDisks } from "./disk_moves.ts";
 import { moveFlags } from "../shared/moves/flags.ts";
 import { checkBrokers } from "../shared/moves/move_partitions.ts";

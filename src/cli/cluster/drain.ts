@@ -1,11 +1,11 @@
 /** `sluice cluster drain`. */
 
-import { balanceFacts } from "../../client/admin/balance_input.ts";
+import { balanceFacts } from "../../client/admin/moves/balance_input.ts";
 import { describeCluster } from "../../client/admin/cluster.ts";
 import { defineCommand } from "../command.ts";
-import { resultFlags, withCluster } from "../connect.ts";
+import { resultFlags, withCluster } from "../shared/connection/connect.ts";
 import { ExitCode, tell } from "../context.ts";
-import { message, toggle } from "../options.ts";
+import { message, toggle } from "../shared/values/options.ts";
 import { checkBrokers } from "../shared/moves/move_partitions.ts";
 import { printMoves, tellPlan } from "../shared/moves/moves.ts";
 import { drain, drainFlags, drainMoves, setCordon } from "../shared/moves/drain.ts";

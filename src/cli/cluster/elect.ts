@@ -1,17 +1,17 @@
 /** `sluice cluster elect`. */
 
-import { electLeaders } from "../../client/admin/elections.ts";
+import { electLeaders } from "../../client/admin/moves/elections.ts";
 import { listTopics } from "../../client/admin/topics.ts";
 import type { Cluster } from "../../client/cluster.ts";
 import type { TopicPartition } from "../../client/leaders.ts";
 import { UsageError } from "../../core/errors.ts";
 import { ErrorCode } from "../../protocol/error_codes.ts";
 import { defineCommand } from "../command.ts";
-import { resultFlags, withCluster } from "../connect.ts";
+import { resultFlags, withCluster } from "../shared/connection/connect.ts";
 import { type CliContext, tell } from "../context.ts";
-import { message, multiple, option, toggle, valueOf } from "../options.ts";
-import { printResult } from "../output.ts";
-import { chosenPartitions } from "../partitions.ts";
+import { message, multiple, option, toggle, valueOf } from "../shared/values/options.ts";
+import { printResult } from "../shared/terminal/output.ts";
+import { chosenPartitions } from "../shared/values/partitions.ts";
 import { exitCodeForOutcomes } from "../refused.ts";
 import { anyTopicNames } from "../shared/topic_names.ts";
 

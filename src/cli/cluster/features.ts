@@ -4,10 +4,10 @@ import { describeFeatures, type Feature, raiseFeatures } from "../../client/admi
 import { UsageError } from "../../core/errors.ts";
 import { KRAFT_VERSION } from "../../metadata/features.ts";
 import { defineCommand } from "../command.ts";
-import { resultFlags, withCluster } from "../connect.ts";
+import { resultFlags, withCluster } from "../shared/connection/connect.ts";
 import { tell } from "../context.ts";
-import { argument, message, multiple, string, toggle } from "../options.ts";
-import { printResult } from "../output.ts";
+import { argument, message, multiple, string, toggle } from "../shared/values/options.ts";
+import { printResult } from "../shared/terminal/output.ts";
 
 export const featuresCommand = defineCommand({
   sharedOptions: resultFlags,

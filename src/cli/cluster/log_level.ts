@@ -3,10 +3,10 @@
 import { alterConfigs, describeConfigs, ResourceType } from "../../client/admin/configs.ts";
 import { mustSucceed } from "../../client/errors.ts";
 import { defineCommand } from "../command.ts";
-import { resultFlags, withCluster } from "../connect.ts";
+import { resultFlags, withCluster } from "../shared/connection/connect.ts";
 import { CommandError } from "../exit.ts";
-import { argument, choice, integer, message, option, optional } from "../options.ts";
-import { printResult } from "../output.ts";
+import { argument, choice, integer, message, option, optional } from "../shared/values/options.ts";
+import { printResult } from "../shared/terminal/output.ts";
 
 const ROOT = "root";
 

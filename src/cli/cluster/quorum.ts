@@ -9,14 +9,14 @@ import {
 import type { Cluster } from "../../client/cluster.ts";
 import { UsageError } from "../../core/errors.ts";
 import { defineCommand } from "../command.ts";
-import { resultFlags, withCluster } from "../connect.ts";
+import { resultFlags, withCluster } from "../shared/connection/connect.ts";
 import { type CliContext, print, tell } from "../context.ts";
 import { CommandError } from "../exit.ts";
-import { address, argument, choice, integer, message, option, optional } from "../options.ts";
-import { printJson, printTable, tableOf } from "../output.ts";
-import { styleFor } from "../style.ts";
-import { formatAddress } from "../../platform/address.ts";
-import type { Address } from "../../platform/network.ts";
+import { address, argument, choice, integer, message, option, optional } from "../shared/values/options.ts";
+import { printJson, printTable, tableOf } from "../shared/terminal/output.ts";
+import { styleFor } from "../shared/terminal/style.ts";
+import { formatAddress } from "../../platform/network/address.ts";
+import type { Address } from "../../platform/network/network.ts";
 import { roleOf } from "../shared/moves/overview_output.ts";
 import { idsOf, removeFromQuorum } from "../shared/moves/take_out.ts";
 

@@ -5,17 +5,17 @@ import {
   alterReassignments,
   listReassignments,
   type ReplicasWanted,
-} from "../../client/admin/reassignments.ts";
+} from "../../client/admin/moves/reassignments.ts";
 import { listTopics } from "../../client/admin/topics.ts";
 import type { Cluster } from "../../client/cluster.ts";
-import { savedText } from "../../core/text_file.ts";
+import { savedText } from "../../core/text/text_file.ts";
 import { UsageError } from "../../core/errors.ts";
 import { ErrorCode } from "../../protocol/error_codes.ts";
 import { defineCommand, type ValuesOf } from "../command.ts";
-import { type ConnectionOptions, resultFlags, withCluster } from "../connect.ts";
+import { type ConnectionOptions, resultFlags, withCluster } from "../shared/connection/connect.ts";
 import { type CliContext, ExitCode, tell } from "../context.ts";
-import { message, multiple, option, optional, string, toggle } from "../options.ts";
-import { counted } from "../output.ts";
+import { message, multiple, option, optional, string, toggle } from "../shared/values/options.ts";
+import { counted } from "../shared/terminal/output.ts";
 import { exitCodeForOutcomes } from "../refused.ts";
 import { moveBetweenDisks } from "./disk_moves.ts";
 import { moveFlags } from "../shared/moves/flags.ts";

@@ -3,10 +3,10 @@
 import { readmitNode } from "../../client/admin/brokers.ts";
 import { mustSucceed } from "../../client/errors.ts";
 import { defineCommand } from "../command.ts";
-import { connectionFlags, withCluster } from "../connect.ts";
+import { connectionFlags, withCluster } from "../shared/connection/connect.ts";
 import { ExitCode } from "../context.ts";
-import { message, toggle } from "../options.ts";
-import { outputFlags } from "../output.ts";
+import { message, toggle } from "../shared/values/options.ts";
+import { outputFlags } from "../shared/terminal/output.ts";
 import { drainFlags } from "../shared/moves/drain.ts";
 import { takeOut } from "../shared/moves/take_out.ts";
 

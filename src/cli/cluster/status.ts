@@ -2,11 +2,11 @@
 
 import { type ClusterOverview, describeOverview } from "../../client/admin/overview.ts";
 import { defineCommand, type ValuesOf } from "../command.ts";
-import { type ConnectionOptions, resultFlags, withCluster } from "../connect.ts";
+import { type ConnectionOptions, resultFlags, withCluster } from "../shared/connection/connect.ts";
 import { type CliContext, ExitCode, steer } from "../context.ts";
-import { listenForInterrupts } from "../interrupt.ts";
-import { duration, message, option, optional } from "../options.ts";
-import { printJson } from "../output.ts";
+import { listenForInterrupts } from "../shared/terminal/interrupt.ts";
+import { duration, message, option, optional } from "../shared/values/options.ts";
+import { printJson } from "../shared/terminal/output.ts";
 import { printOverview } from "../shared/moves/overview_output.ts";
 
 const flags = {

@@ -3,7 +3,7 @@
 import { type Command, defineCommand } from "../command.ts";
 import type { Group } from "../command_tree.ts";
 import { print } from "../context.ts";
-import { argument, choice, message } from "../options.ts";
+import { argument, choice, message } from "../shared/values/options.ts";
 import type { WordTree } from "./tree.ts";
 
 /** The command that completes the words of the tree below `root`. */

@@ -2,11 +2,11 @@
 
 import { configsOf } from "../../admin/configs.ts";
 import { defineCommand } from "../command.ts";
-import { connectionFlags, resultFlags, withCluster } from "../connect.ts";
+import { connectionFlags, resultFlags, withCluster } from "../shared/connection/connect.ts";
 import { print } from "../context.ts";
 import { CommandError } from "../exit.ts";
-import { argument, message, string, toggle } from "../options.ts";
-import { printResult } from "../output.ts";
+import { argument, message, string, toggle } from "../shared/values/options.ts";
+import { printResult } from "../shared/terminal/output.ts";
 import { chosenResource, resourceFlags } from "./resource.ts";
 
 export const listCommand = defineCommand({

@@ -4,7 +4,7 @@ import { type ConfigResource, ResourceType } from "../../client/admin/configs.ts
 import { brokerTable, groupTable, type Table, topicTable } from "../../config/table.ts";
 import { UsageError } from "../../core/errors.ts";
 import type { ValuesOf } from "../command.ts";
-import { integer, message, option, optional, string, toggle } from "../options.ts";
+import { integer, message, option, optional, string, toggle } from "../shared/values/options.ts";
 
 export const resourceFlags = {
   topic: optional(option("--topic", string({ metavar: "TOPIC" }), {

@@ -4,9 +4,9 @@ import { setConfigs } from "../../admin/configs.ts";
 import type { ConfigChange } from "../../client/admin/configs.ts";
 import { UsageError } from "../../core/errors.ts";
 import { defineCommand } from "../command.ts";
-import { connectionFlags, withCluster } from "../connect.ts";
-import { configName, parseConfig } from "../config_values.ts";
-import { message, someArguments, string } from "../options.ts";
+import { connectionFlags, withCluster } from "../shared/connection/connect.ts";
+import { configName, parseConfig } from "../shared/values/config_values.ts";
+import { message, someArguments, string } from "../shared/values/options.ts";
 import { chosenResource, resourceFlags, tableOf } from "./resource.ts";
 
 export const setCommand = defineCommand({

@@ -2,7 +2,7 @@
 
 import { UsageError } from "../../core/errors.ts";
 import { defineCommand, type ValuesOf } from "../command.ts";
-import { connectionFlags, type ConnectionOptions } from "../connect.ts";
+import { connectionFlags, type ConnectionOptions } from "../shared/connection/connect.ts";
 import {
   integer,
   message,
@@ -13,8 +13,8 @@ import {
   toggle,
   valueOf,
   withDefault,
-} from "../options.ts";
-import { position } from "../position.ts";
+} from "../shared/values/options.ts";
+import { position } from "../shared/values/position.ts";
 import { formatOrPlace, type Short, template } from "../shared/records/format_values.ts";
 import { parseUrl } from "../shared/schemas/registry_url.ts";
 import { topicNames } from "../shared/topic_names.ts";

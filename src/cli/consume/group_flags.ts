@@ -1,7 +1,15 @@
 /** The flags of `sluice consume` that make it a member of a group. */
 
 import { assignorNames } from "../../client/group/assignors/names.ts";
-import { choice, duration, message, option, optional, string, withDefault } from "../options.ts";
+import {
+  choice,
+  duration,
+  message,
+  option,
+  optional,
+  string,
+  withDefault,
+} from "../shared/values/options.ts";
 
 const SESSION_TIMEOUT_MS = 45_000;
 

@@ -5,15 +5,15 @@ import type { Cluster } from "../../client/cluster.ts";
 import type { FetchedRecords } from "../../client/consumer/fetched.ts";
 import { keyOf } from "../../client/group/topic_partitions.ts";
 import type { TopicPartition } from "../../client/leaders.ts";
-import { ByteWriter } from "../../core/bytes.ts";
+import { ByteWriter } from "../../core/bytes/bytes.ts";
 import { UsageError } from "../../core/errors.ts";
-import { PLAIN_TYPES } from "../../registry/plain_types.ts";
+import { PLAIN_TYPES } from "../../registry/reading/plain_types.ts";
 import {
   type Decoded,
   type ReadableRecord,
   ReadableRecords,
   type ReadAs,
-} from "../../registry/readable_records.ts";
+} from "../../registry/reading/readable_records.ts";
 import { MAX_JSON_BYTES } from "../../schemas/schema.ts";
 import type { RecordPart } from "../../schemas/wire_format.ts";
 import { type CliContext, sayLine } from "../context.ts";

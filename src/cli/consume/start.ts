@@ -2,7 +2,7 @@
 
 import type { Position } from "../../client/consumer/positions.ts";
 import type { Isolation } from "../../client/offsets.ts";
-import type { Long } from "../../core/long.ts";
+import type { Long } from "../../core/bytes/long.ts";
 import type { ConsumeOptions } from "./command.ts";
 
 /** Whether every partition is read up to an end only. */

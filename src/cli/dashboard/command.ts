@@ -1,8 +1,17 @@
 /** `sluice dashboard`: its flags. */
 
 import { defineCommand, type ValuesOf } from "../command.ts";
-import { connectionFlags, type ConnectionOptions } from "../connect.ts";
-import { address, message, multiple, option, optional, string, toggle, valueOf } from "../options.ts";
+import { connectionFlags, type ConnectionOptions } from "../shared/connection/connect.ts";
+import {
+  address,
+  message,
+  multiple,
+  option,
+  optional,
+  string,
+  toggle,
+  valueOf,
+} from "../shared/values/options.ts";
 import { parseUrl } from "../shared/schemas/registry_url.ts";
 
 const flags = {

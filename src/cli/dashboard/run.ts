@@ -3,13 +3,13 @@
 import { UsageError } from "../../core/errors.ts";
 import { listenHttp } from "../../http/listen.ts";
 import { RemoteServer } from "../../http/remote/server.ts";
-import { formatAddress, isLoopback } from "../../platform/address.ts";
+import { formatAddress, isLoopback } from "../../platform/network/address.ts";
 import type { HttpTls } from "../../platform/http.ts";
 import { ClientConfig, type ClientConfigName } from "../../config/client_config.ts";
 import { tlsMaterial } from "../../security/ssl_configs.ts";
-import { personLogger } from "../connect.ts";
+import { personLogger } from "../shared/connection/connect.ts";
 import { type CliContext, print, sayLine } from "../context.ts";
-import { listenForInterrupts } from "../interrupt.ts";
+import { listenForInterrupts } from "../shared/terminal/interrupt.ts";
 import { clustersOf } from "./clusters.ts";
 import type { DashboardOptions } from "./command.ts";
 

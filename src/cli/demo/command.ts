@@ -1,7 +1,15 @@
 /** `sluice demo`: a cluster on this machine for experiments with failures. */
 
 import { defineCommand, type ValuesOf } from "../command.ts";
-import { address, integer, message, option, optional, toggle, withDefault } from "../options.ts";
+import {
+  address,
+  integer,
+  message,
+  option,
+  optional,
+  toggle,
+  withDefault,
+} from "../shared/values/options.ts";
 
 const flags = {
   brokers: withDefault(

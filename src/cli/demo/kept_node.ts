@@ -1,11 +1,11 @@
 /** A node of the demo cluster as its keeper sees it: the process, and the actions applied to it. */
 
-import { encodeUtf8 } from "../../core/bytes.ts";
-import type { Address } from "../../platform/network.ts";
+import { encodeUtf8 } from "../../core/bytes/bytes.ts";
+import type { Address } from "../../platform/network/network.ts";
 import type { Platform } from "../../platform/platform.ts";
 import type { ChildProcess, Process } from "../../platform/process.ts";
 import { Supervisor, withOutput } from "../../platform/supervisor.ts";
-import { within } from "../../platform/within.ts";
+import { within } from "../../platform/time/within.ts";
 import { readyIn } from "../shared/node/ready.ts";
 import type { KeeperWord } from "./demo_node.ts";
 import { type PlannedNode, SETTINGS_VARIABLE } from "./node_settings.ts";

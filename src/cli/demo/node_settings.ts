@@ -1,6 +1,6 @@
 /** How the nodes of a demo cluster are set up. */
 
-import type { Address, Network } from "../../platform/network.ts";
+import type { Address, Network } from "../../platform/network/network.ts";
 import type { DemoOptions } from "./command.ts";
 
 const HOST = "127.0.0.1";

@@ -1,10 +1,10 @@
 /** Runs a demo cluster until it is stopped. */
 
 import { messageOf, UsageError } from "../../core/errors.ts";
-import { type Address, NetworkError } from "../../platform/network.ts";
+import { type Address, NetworkError } from "../../platform/network/network.ts";
 import { type CliContext, ExitCode, print, sayLine } from "../context.ts";
 import { CommandError } from "../exit.ts";
-import { formatAddress, isLoopback } from "../../platform/address.ts";
+import { formatAddress, isLoopback } from "../../platform/network/address.ts";
 import type { DemoOptions } from "./command.ts";
 import { runDemoNode } from "./demo_node.ts";
 import { Front } from "./front.ts";

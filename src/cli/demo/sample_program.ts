@@ -1,9 +1,9 @@
 /** The schemas and the stream program of the demo. The program sums up the orders of each city, and writes Avro. */
 
 import type { Cluster } from "../../client/cluster.ts";
-import { formatAddress } from "../../platform/address.ts";
+import { formatAddress } from "../../platform/network/address.ts";
 import type { Http } from "../../platform/http.ts";
-import type { Address } from "../../platform/network.ts";
+import type { Address } from "../../platform/network/network.ts";
 import { deployment, type Program } from "../../stream/deploy/programs.ts";
 import { createProgramTopics, storePrograms } from "../../stream/deploy/topic.ts";
 

@@ -2,14 +2,14 @@
 
 import { createTopics } from "../../client/admin/topics.ts";
 import { Cluster } from "../../client/cluster.ts";
-import { GroupConsumer } from "../../client/group/group_consumer.ts";
+import { GroupConsumer } from "../../client/group/member/group_consumer.ts";
 import { Producer } from "../../client/producer/producer.ts";
-import { encodeUtf8 } from "../../core/bytes.ts";
+import { encodeUtf8 } from "../../core/bytes/bytes.ts";
 import { messageOf } from "../../core/errors.ts";
 import { silentLogger } from "../../core/logger.ts";
 import { VERSION } from "../../core/version.ts";
 import { ErrorCode } from "../../protocol/error_codes.ts";
-import type { Address } from "../../platform/network.ts";
+import type { Address } from "../../platform/network/network.ts";
 import type { Platform } from "../../platform/platform.ts";
 import { deploySampleProgram, REVENUE } from "./sample_program.ts";
 import { sampleRecord, type SampleTopic, sampleTopics } from "./sample_records.ts";

@@ -5,7 +5,7 @@ import { clockAheadMs } from "../../client/admin/cluster.ts";
 import type { BrokerOverview, ClusterOverview } from "../../client/admin/overview.ts";
 import type { Cluster } from "../../client/cluster.ts";
 import { messageOf } from "../../core/errors.ts";
-import { formatAddress } from "../../platform/address.ts";
+import { formatAddress } from "../../platform/network/address.ts";
 import type { Finding } from "./finding.ts";
 
 const MAX_CLOCK_DIFFERENCE_MS = 1_000;

@@ -5,7 +5,7 @@ import { damagedReplicas } from "../../client/admin/losses.ts";
 import type { ClusterOverview } from "../../client/admin/overview.ts";
 import { listTopics } from "../../client/admin/topics.ts";
 import type { Cluster } from "../../client/cluster.ts";
-import { humanBytes } from "../../core/amounts.ts";
+import { humanBytes } from "../../core/text/amounts.ts";
 import { rangeText } from "../../log/damage/integrity.ts";
 import type { CliContext } from "../context.ts";
 import { brokerFindings } from "./broker_checks.ts";

@@ -1,8 +1,8 @@
 /** `sluice doctor`. */
 
 import { defineCommand, type ValuesOf } from "../command.ts";
-import { type ConnectionOptions, resultFlags } from "../connect.ts";
-import { message, option, optional, string } from "../options.ts";
+import { type ConnectionOptions, resultFlags } from "../shared/connection/connect.ts";
+import { message, option, optional, string } from "../shared/values/options.ts";
 
 const flags = {
   bundle: optional(option("--bundle", string({ metavar: "FILE" }), {

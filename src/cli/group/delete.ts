@@ -4,9 +4,9 @@ import { deleteGroup } from "../../admin/groups/change.ts";
 import { BrokerError } from "../../client/errors.ts";
 import { ErrorCode } from "../../protocol/error_codes.ts";
 import { defineCommand } from "../command.ts";
-import { connectionFlags, withCluster } from "../connect.ts";
+import { connectionFlags, withCluster } from "../shared/connection/connect.ts";
 import { complain, tell } from "../context.ts";
-import { message, toggle } from "../options.ts";
+import { message, toggle } from "../shared/values/options.ts";
 import { groupNames } from "../shared/group_names.ts";
 
 export const deleteCommand = defineCommand({

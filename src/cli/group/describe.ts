@@ -6,10 +6,10 @@ import type { OutputOf } from "../../admin/operation.ts";
 import { BrokerError } from "../../client/errors.ts";
 import { ErrorCode } from "../../protocol/error_codes.ts";
 import { defineCommand } from "../command.ts";
-import { resultFlags, withCluster } from "../connect.ts";
+import { resultFlags, withCluster } from "../shared/connection/connect.ts";
 import { type CliContext, complain, print } from "../context.ts";
-import { counted, printJson, printTable, tableOf } from "../output.ts";
-import { styleFor } from "../style.ts";
+import { counted, printJson, printTable, tableOf } from "../shared/terminal/output.ts";
+import { styleFor } from "../shared/terminal/style.ts";
 import { groupNames, shortMemberId, shortPartitions } from "../shared/group_names.ts";
 
 export const describeCommand = defineCommand({

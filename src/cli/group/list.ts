@@ -4,9 +4,9 @@ import { listGroups } from "../../client/group/group_admin.ts";
 import { lagsOf } from "../../client/group/lag.ts";
 import { totalLag } from "../../core/lag.ts";
 import { defineCommand } from "../command.ts";
-import { resultFlags, withCluster } from "../connect.ts";
-import { choice, message, multiple, option } from "../options.ts";
-import { printResult } from "../output.ts";
+import { resultFlags, withCluster } from "../shared/connection/connect.ts";
+import { choice, message, multiple, option } from "../shared/values/options.ts";
+import { printResult } from "../shared/terminal/output.ts";
 
 const states = [
   ...["stable", "empty", "preparingrebalance", "completingrebalance", "dead"] as const,

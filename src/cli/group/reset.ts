@@ -3,13 +3,13 @@
 import { resetGroup } from "../../admin/groups/change.ts";
 import type { OutputOf } from "../../admin/operation.ts";
 import { UsageError } from "../../core/errors.ts";
-import { subtractLongs } from "../../core/long.ts";
+import { subtractLongs } from "../../core/bytes/long.ts";
 import { defineCommand } from "../command.ts";
-import { resultFlags, withCluster } from "../connect.ts";
+import { resultFlags, withCluster } from "../shared/connection/connect.ts";
 import { say } from "../context.ts";
-import { argument, message, multiple, option, string, toggle } from "../options.ts";
-import { printResult } from "../output.ts";
-import { absolutePosition } from "../position.ts";
+import { argument, message, multiple, option, string, toggle } from "../shared/values/options.ts";
+import { printResult } from "../shared/terminal/output.ts";
+import { absolutePosition } from "../shared/values/position.ts";
 import { chosenTopic } from "../shared/group_names.ts";
 import { resetPosition } from "./reset_position.ts";
 

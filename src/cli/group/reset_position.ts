@@ -1,8 +1,8 @@
 /** Where `sluice group reset` moves a group to. */
 
 import { UsageError } from "../../core/errors.ts";
-import { valueOf } from "../options.ts";
-import { parsePosition, type RelativePosition } from "../position.ts";
+import { valueOf } from "../shared/values/options.ts";
+import { parsePosition, type RelativePosition } from "../shared/values/position.ts";
 
 /** A position, or a number of records from the committed offset. */
 export type ResetPosition = RelativePosition | { readonly at: "shift"; readonly by: number };

@@ -5,14 +5,14 @@ import { BrokerError } from "../../client/errors.ts";
 import { DEAD, GroupAdmin } from "../../client/group/group_admin.ts";
 import type { OffsetToCommit } from "../../client/group/group_offsets.ts";
 import { SHARE_PROTOCOL } from "../../client/group/start_offsets.ts";
-import { longOf, printExact } from "../../core/exact_json.ts";
+import { longOf, printExact } from "../../core/text/exact_json.ts";
 import { ErrorCode } from "../../protocol/error_codes.ts";
 import { defineCommand } from "../command.ts";
-import { connectionFlags, withCluster } from "../connect.ts";
+import { connectionFlags, withCluster } from "../shared/connection/connect.ts";
 import { print, tell } from "../context.ts";
 import { CommandError } from "../exit.ts";
-import { fileFlag, readImport } from "../input.ts";
-import { argument, message, option, string, toggle } from "../options.ts";
+import { fileFlag, readImport } from "../shared/terminal/input.ts";
+import { argument, message, option, string, toggle } from "../shared/values/options.ts";
 import { groupNames } from "../shared/group_names.ts";
 
 export const exportCommand = defineCommand({

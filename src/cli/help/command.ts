@@ -4,7 +4,7 @@ import { nearest } from "../../config/suggest.ts";
 import { UsageError } from "../../core/errors.ts";
 import { type Command, defineCommand } from "../command.ts";
 import { type Group, route } from "../command_tree.ts";
-import { argument, message, multiple, string } from "../options.ts";
+import { argument, message, multiple, string } from "../shared/values/options.ts";
 import { commandLike } from "../other_tools.ts";
 
 /** The command that explains the tree below `root` and prints its pages. */

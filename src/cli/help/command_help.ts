@@ -3,7 +3,7 @@
 import type { Group } from "../command_tree.ts";
 import type { Command } from "../command.ts";
 import { type ArgumentDocs, docsOf, type OptionDocs, plainText } from "../shared/parser_docs.ts";
-import type { Style } from "../style.ts";
+import type { Style } from "../shared/terminal/style.ts";
 import { lineOf, plainWords, wrapped } from "./wrap.ts";
 
 /** Where descriptions begin; longer terms stand on a line of their own. */

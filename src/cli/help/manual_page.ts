@@ -3,7 +3,7 @@
 import type { Block, Span, Text } from "../../manual/markdown.ts";
 import { type ManualPage, pageLinked, readPage } from "../../manual/pages.ts";
 import { type CliContext, print, printable } from "../context.ts";
-import type { Style } from "../style.ts";
+import type { Style } from "../shared/terminal/style.ts";
 import type { PageOptions } from "./command_help.ts";
 import { pageOptions } from "./print_help.ts";
 import { tableLines } from "./table.ts";

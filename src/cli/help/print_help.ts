@@ -2,7 +2,7 @@
 
 import type { Group, Leaf } from "../command_tree.ts";
 import { type CliContext, print } from "../context.ts";
-import { styleFor } from "../style.ts";
+import { styleFor } from "../shared/terminal/style.ts";
 import { commandHelp, groupHelp, type PageOptions } from "./command_help.ts";
 
 /** Explains the command that `context` names, on standard output unless `printer` writes elsewhere. */

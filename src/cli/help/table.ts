@@ -1,6 +1,6 @@
 /** Tables of the manual, as wide as a terminal. */
 
-import { sum } from "../../core/lists.ts";
+import { sum } from "../../core/collections/lists.ts";
 import type { PageOptions } from "./command_help.ts";
 import { lineOf, plainWords, widthOf, type Word, wrapped } from "./wrap.ts";
 

@@ -1,6 +1,6 @@
 /** Flags of the commands that read files. */
 
-import { choice, message, option, withDefault } from "../options.ts";
+import { choice, message, option, withDefault } from "../shared/values/options.ts";
 
 export const rawOutputFlags = {
   output: withDefault(

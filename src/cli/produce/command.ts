@@ -2,9 +2,9 @@
 
 import { UsageError } from "../../core/errors.ts";
 import { defineCommand, type ValuesOf } from "../command.ts";
-import { connectionFlags, type ConnectionOptions } from "../connect.ts";
-import { fileFlag } from "../input.ts";
-import { parseEscapes } from "../escapes.ts";
+import { connectionFlags, type ConnectionOptions } from "../shared/connection/connect.ts";
+import { fileFlag } from "../shared/terminal/input.ts";
+import { parseEscapes } from "../shared/values/escapes.ts";
 import {
   argument,
   choice,
@@ -19,7 +19,7 @@ import {
   toggle,
   valueOf,
   withDefault,
-} from "../options.ts";
+} from "../shared/values/options.ts";
 import { parseUrl } from "../shared/schemas/registry_url.ts";
 import { producerFlags, recordRate } from "../shared/records/producer_flags.ts";
 import { inputFlags } from "./input_flags.ts";

@@ -1,9 +1,9 @@
 /** Makes a JSON record of each row of CSV, with the names of its header line. Rows count as in a spreadsheet. */
 
 import { CsvError, Parser } from "csv-parse";
-import { encodeUtf8 } from "../../core/bytes.ts";
+import { encodeUtf8 } from "../../core/bytes/bytes.ts";
 import { UsageError } from "../../core/errors.ts";
-import { parseExact, printExact } from "../../core/exact_json.ts";
+import { parseExact, printExact } from "../../core/text/exact_json.ts";
 import { type ByteSource, chunksOf, generatedLines, type Line, type Lines } from "../shared/records/lines.ts";
 import type { ProduceOptions } from "./command.ts";
 

@@ -1,9 +1,9 @@
 /** Chooses where the texts of the records come from: lines, JSON, CSV, a whole file, arguments or a template. */
 
-import { encodeUtf8, textOf } from "../../core/bytes.ts";
+import { encodeUtf8, textOf } from "../../core/bytes/bytes.ts";
 import { UsageError } from "../../core/errors.ts";
 import type { CliContext } from "../context.ts";
-import { bytesOf } from "../input.ts";
+import { bytesOf } from "../shared/terminal/input.ts";
 import { withoutMark } from "../shared/records/byte_order_mark.ts";
 import { jsonLines } from "../shared/records/json_lines.ts";
 import {

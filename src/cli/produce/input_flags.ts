@@ -1,8 +1,17 @@
 /** The flags of `sluice produce` for other input than lines, and the combinations that they allow. */
 
 import { UsageError } from "../../core/errors.ts";
-import { parseEscapes } from "../escapes.ts";
-import { integer, message, multiple, option, optional, string, toggle, valueOf } from "../options.ts";
+import { parseEscapes } from "../shared/values/escapes.ts";
+import {
+  integer,
+  message,
+  multiple,
+  option,
+  optional,
+  string,
+  toggle,
+  valueOf,
+} from "../shared/values/options.ts";
 import type { ProduceOptions } from "./command.ts";
 
 const text = string({ metavar: "TEXT" });

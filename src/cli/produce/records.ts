@@ -1,9 +1,9 @@
 /** Makes records of lines. */
 
 import type { ProducerRecord } from "../../client/producer/options.ts";
-import { encodeUtf8, textOf } from "../../core/bytes.ts";
+import { encodeUtf8, textOf } from "../../core/bytes/bytes.ts";
 import { UsageError } from "../../core/errors.ts";
-import { indexOfBytes, isSameList } from "../../core/lists.ts";
+import { indexOfBytes, isSameList } from "../../core/collections/lists.ts";
 import { type Draft, JsonPart, jsonRecord, NO_SCHEMAS } from "../shared/records/json_record.ts";
 
 /** The common fields of all records, and the format of the lines. */

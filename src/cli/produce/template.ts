@@ -1,8 +1,8 @@
 /** Makes lines from a text with placeholders, for test data. */
 
-import { encodeUtf8 } from "../../core/bytes.ts";
+import { encodeUtf8 } from "../../core/bytes/bytes.ts";
 import { UsageError } from "../../core/errors.ts";
-import { toHex } from "../../core/hex.ts";
+import { toHex } from "../../core/bytes/hex.ts";
 import type { Platform } from "../../platform/platform.ts";
 import { generatedLines, type Lines } from "../shared/records/lines.ts";
 

@@ -1,6 +1,6 @@
 /** The transaction of `sluice produce --transaction`. */
 
-import { uuidFromRandom } from "../../core/uuid.ts";
+import { uuidFromRandom } from "../../core/bytes/uuid.ts";
 import type { Cluster } from "../../client/cluster.ts";
 import { Transaction } from "../../client/transactions/transaction.ts";
 import type { Random } from "../../platform/platform.ts";

@@ -2,8 +2,8 @@
 
 import { parseLimit, setQuota } from "../../admin/access/quotas.ts";
 import { defineCommand } from "../command.ts";
-import { connectionFlags, withCluster } from "../connect.ts";
-import { message, pair, someArguments } from "../options.ts";
+import { connectionFlags, withCluster } from "../shared/connection/connect.ts";
+import { message, pair, someArguments } from "../shared/values/options.ts";
 import { entityFlags, neededEntity } from "./values.ts";
 
 export const addCommand = defineCommand({

@@ -2,9 +2,9 @@
 
 import { listQuotas } from "../../admin/access/quotas.ts";
 import { defineCommand } from "../command.ts";
-import { resultFlags, withCluster } from "../connect.ts";
-import { message } from "../options.ts";
-import { printJson, printResult } from "../output.ts";
+import { resultFlags, withCluster } from "../shared/connection/connect.ts";
+import { message } from "../shared/values/options.ts";
+import { printJson, printResult } from "../shared/terminal/output.ts";
 import { entityFlags, entityOf } from "./values.ts";
 
 export const listCommand = defineCommand({

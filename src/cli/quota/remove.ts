@@ -2,8 +2,8 @@
 
 import { removeQuota } from "../../admin/access/quotas.ts";
 import { defineCommand } from "../command.ts";
-import { connectionFlags, withCluster } from "../connect.ts";
-import { argument, message, multiple, string } from "../options.ts";
+import { connectionFlags, withCluster } from "../shared/connection/connect.ts";
+import { argument, message, multiple, string } from "../shared/values/options.ts";
 import { entityFlags, neededEntity } from "./values.ts";
 
 export const removeCommand = defineCommand({

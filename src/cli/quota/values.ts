@@ -2,7 +2,7 @@
 
 import { UsageError } from "../../core/errors.ts";
 import type { ValuesOf } from "../command.ts";
-import { message, option, optional, string } from "../options.ts";
+import { message, option, optional, string } from "../shared/values/options.ts";
 
 /** The entity of a quota: a user, a client id, or both. */
 export const entityFlags = {

@@ -2,7 +2,7 @@
 
 import { defineCommand } from "../command.ts";
 import { tell } from "../context.ts";
-import { message, toggle } from "../options.ts";
+import { message, toggle } from "../shared/values/options.ts";
 import { openRegistry, registryFlags } from "../shared/schemas/registry.ts";
 import { RegistryRefusal } from "../shared/schemas/registry_client.ts";
 import { subject, version, versionsPath } from "../shared/schemas/schemas.ts";

@@ -1,8 +1,8 @@
 /** `sluice schema-helper MS BYTES`: the process behind the fence of src/registry/fence. Only Sluice starts it. */
 
-import { encodeUtf8 } from "../../core/utf8.ts";
+import { encodeUtf8 } from "../../core/bytes/utf8.ts";
 import { systemClock } from "../../platform/adapters/system_time.ts";
-import { watchJobs } from "../../platform/adapters/watchdog.ts";
+import { watchJobs } from "../../platform/adapters/process/watchdog.ts";
 import type { Process } from "../../platform/process.ts";
 import { JobRunner } from "../../registry/fence/job_runner.ts";
 import {

@@ -1,8 +1,8 @@
 /** `sluice schema list`. */
 
 import { defineCommand } from "../command.ts";
-import { argument, message, optional, string, toggle } from "../options.ts";
-import { outputFlags, printResult } from "../output.ts";
+import { argument, message, optional, string, toggle } from "../shared/values/options.ts";
+import { outputFlags, printResult } from "../shared/terminal/output.ts";
 import { openRegistry, registryFlags } from "../shared/schemas/registry.ts";
 import { schemasOf } from "../shared/schemas/schemas.ts";
 

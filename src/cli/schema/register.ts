@@ -1,10 +1,10 @@
 /** `sluice schema register` and `sluice schema check`. */
 
-import { isFields } from "../../core/exact_json.ts";
+import { isFields } from "../../core/text/exact_json.ts";
 import { defineCommand } from "../command.ts";
 import { print, tell } from "../context.ts";
 import { CommandError } from "../exit.ts";
-import { message, toggle } from "../options.ts";
+import { message, toggle } from "../shared/values/options.ts";
 import { openRegistry, registryFlags } from "../shared/schemas/registry.ts";
 import { RegistryRefusal } from "../shared/schemas/registry_client.ts";
 import { bodyOf, schemaFlags, versionsPath } from "../shared/schemas/schemas.ts";

@@ -5,8 +5,8 @@ import { UsageError } from "../../core/errors.ts";
 import { MODES } from "../../registry/records.ts";
 import { defineCommand } from "../command.ts";
 import { type CliContext, print, tell } from "../context.ts";
-import { argument, choice, message, option, optional, string, toggle } from "../options.ts";
-import { outputFlags, printJson } from "../output.ts";
+import { argument, choice, message, option, optional, string, toggle } from "../shared/values/options.ts";
+import { outputFlags, printJson } from "../shared/terminal/output.ts";
 import { openRegistry, registryFlags, type RegistryOptions } from "../shared/schemas/registry.ts";
 import { RegistryRefusal } from "../shared/schemas/registry_client.ts";
 

@@ -1,11 +1,11 @@
 /** `sluice schema show`. */
 
 import { UsageError } from "../../core/errors.ts";
-import { parseExact, printExact } from "../../core/exact_json.ts";
+import { parseExact, printExact } from "../../core/text/exact_json.ts";
 import { defineCommand } from "../command.ts";
 import { print } from "../context.ts";
-import { argument, integer, message, option, optional, string } from "../options.ts";
-import { outputFlags, printJson } from "../output.ts";
+import { argument, integer, message, option, optional, string } from "../shared/values/options.ts";
+import { outputFlags, printJson } from "../shared/terminal/output.ts";
 import { openRegistry, registryFlags } from "../shared/schemas/registry.ts";
 import type { SchemaEntry } from "../shared/schemas/registry_client.ts";
 import { version, versionsPath } from "../shared/schemas/schemas.ts";

@@ -1,11 +1,11 @@
 /** `sluice schema export` and `sluice schema import`: the schemas of a registry as lines of JSON. */
 
-import { isFields, printExact } from "../../core/exact_json.ts";
+import { isFields, printExact } from "../../core/text/exact_json.ts";
 import { contextOf, parseSubject, subjectSeenFrom, subjectText } from "../../registry/subjects.ts";
 import { defineCommand } from "../command.ts";
 import { print, tell } from "../context.ts";
-import { fileFlag, readImport } from "../input.ts";
-import { argument, message, optional, string } from "../options.ts";
+import { fileFlag, readImport } from "../shared/terminal/input.ts";
+import { argument, message, optional, string } from "../shared/values/options.ts";
 import { openRegistry, registryFlags } from "../shared/schemas/registry.ts";
 import { type RegistryClient, RegistryRefusal, type SchemaEntry } from "../shared/schemas/registry_client.ts";
 import { schemasOf, versionsPath } from "../shared/schemas/schemas.ts";

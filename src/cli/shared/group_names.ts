@@ -3,7 +3,7 @@
 import type { GroupMember } from "../../client/group/group_admin.ts";
 import type { TopicPartitions } from "../../client/group/consumer_protocol.ts";
 import { UsageError } from "../../core/errors.ts";
-import { message, someArguments, string, valueOf } from "../options.ts";
+import { message, someArguments, string, valueOf } from "./values/options.ts";
 
 /** One group or more. */
 export const groupNames = someArguments(

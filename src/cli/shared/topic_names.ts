@@ -1,6 +1,6 @@
 /** The names of topics that commands take. */
 
-import { argument, message, multiple, someArguments, string } from "../options.ts";
+import { argument, message, multiple, someArguments, string } from "./values/options.ts";
 
 /** One topic or more. */
 export const topicNames = someArguments(

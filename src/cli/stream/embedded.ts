@@ -5,10 +5,10 @@ import { type PlacedRow, queryStore, type StoreQuery } from "../../client/stream
 import { messageOf, UsageError } from "../../core/errors.ts";
 import type { Logger } from "../../core/logger.ts";
 import { currentPlatform, currentProcess } from "../../platform/adapters/current.ts";
-import { parseAddresses } from "../../platform/address.ts";
+import { parseAddresses } from "../../platform/network/address.ts";
 import { checked } from "../../stream/dsl/options.ts";
-import { type Duration, msOf } from "../../stream/dsl/windows.ts";
-import type { Program } from "../../stream/program.ts";
+import { type Duration, msOf } from "../../stream/dsl/groups/windows.ts";
+import type { Program } from "../../stream/graph/program.ts";
 import type { StreamInstance } from "../../stream/runtime/instance.ts";
 import type {
   QueriedStore,
@@ -18,8 +18,8 @@ import type {
   StreamState,
   WindowRow,
 } from "../../stream/service.ts";
-import { topologyOf } from "../../stream/subtopologies.ts";
-import { storedText, valueOfStored } from "../../stream/values.ts";
+import { topologyOf } from "../../stream/graph/subtopologies.ts";
+import { storedText, valueOfStored } from "../../stream/serdes/values.ts";
 import { type CliContext, sayLine } from "../context.ts";
 import { parseUrl } from "../shared/schemas/registry_url.ts";
 import { checkedApplicationId, type InstanceOptions, withInstance, withStreamConfig } from "./instance.ts";

@@ -1,11 +1,11 @@
 /** Loads a user's file that declares streams, in the same way for `run`, `test` and `deploy`. */
 
 import { messageOf, UsageError } from "../../core/errors.ts";
-import { savedText } from "../../core/text_file.ts";
-import { bundleUserCode } from "../../platform/adapters/user_bundle.ts";
-import { compileUserCode, userCalls } from "../../platform/adapters/user_code.ts";
+import { savedText } from "../../core/text/text_file.ts";
+import { bundleUserCode } from "../../platform/adapters/user_code/user_bundle.ts";
+import { compileUserCode, userCalls } from "../../platform/adapters/user_code/user_code.ts";
 import * as library from "../../stream/index.ts";
-import { declared, type Program } from "../../stream/program.ts";
+import { declared, type Program } from "../../stream/graph/program.ts";
 import type { CliContext } from "../context.ts";
 import { CommandError } from "../exit.ts";
 

@@ -4,13 +4,13 @@
  */
 
 import type { Cluster } from "../../client/cluster.ts";
-import { encodeUtf8 } from "../../core/bytes.ts";
+import { encodeUtf8 } from "../../core/bytes/bytes.ts";
 import { messageOf } from "../../core/errors.ts";
 import { decodeValue } from "../../schemas/json_output.ts";
 import type { Schema } from "../../schemas/schema.ts";
 import { type RecordPart, schemaDataOf, type SchemaName } from "../../schemas/wire_format.ts";
-import { jsonOf } from "../../stream/values.ts";
-import { withCluster } from "../connect.ts";
+import { jsonOf } from "../../stream/serdes/values.ts";
+import { withCluster } from "../shared/connection/connect.ts";
 import { type CliContext, sayLine } from "../context.ts";
 import { JsonPart, jsonRecord } from "../shared/records/json_record.ts";
 import type { RegistryOptions } from "../shared/schemas/registry.ts";

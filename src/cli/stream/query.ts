@@ -2,11 +2,20 @@
 
 import { jsonOfRow, MAX_QUERY_ROWS, QueryError, queryStore } from "../../client/stream_queries.ts";
 import { defineCommand } from "../command.ts";
-import { resultFlags, withCluster } from "../connect.ts";
+import { resultFlags, withCluster } from "../shared/connection/connect.ts";
 import { ExitCode, print, sayLine } from "../context.ts";
 import { CommandError } from "../exit.ts";
-import { argument, duration, integer, message, option, optional, string, withDefault } from "../options.ts";
-import { printTable, tableOf } from "../output.ts";
+import {
+  argument,
+  duration,
+  integer,
+  message,
+  option,
+  optional,
+  string,
+  withDefault,
+} from "../shared/values/options.ts";
+import { printTable, tableOf } from "../shared/terminal/output.ts";
 
 const key = string({ metavar: "KEY" });
 const time = integer({ metavar: "MS", min: 0 });

@@ -7,13 +7,13 @@ import { mustSucceed } from "../../client/errors.ts";
 import { DEAD, GroupAdmin, listGroups } from "../../client/group/group_admin.ts";
 import { queriesTopic } from "../../client/stream_queries.ts";
 import { ErrorCode } from "../../protocol/error_codes.ts";
-import { applicationTopic, readApplication } from "../../stream/runtime/application.ts";
-import { StateDirectory } from "../../stream/runtime/state_directory.ts";
+import { applicationTopic, readApplication } from "../../stream/runtime/state/application.ts";
+import { StateDirectory } from "../../stream/runtime/state/state_directory.ts";
 import { defineCommand } from "../command.ts";
-import { connectionFlags, withCluster } from "../connect.ts";
+import { connectionFlags, withCluster } from "../shared/connection/connect.ts";
 import { print, tell } from "../context.ts";
 import { CommandError } from "../exit.ts";
-import { argument, message, string, toggle } from "../options.ts";
+import { argument, message, string, toggle } from "../shared/values/options.ts";
 import { checkedApplicationId, defaultStateDir } from "./instance.ts";
 import { stateDirFlag } from "./run_command.ts";
 

@@ -1,7 +1,7 @@
 /** `sluice stream run`: its flags. */
 
 import { defineCommand, type ValuesOf } from "../command.ts";
-import { connectionFlags, type ConnectionOptions } from "../connect.ts";
+import { connectionFlags, type ConnectionOptions } from "../shared/connection/connect.ts";
 import {
   argument,
   choice,
@@ -13,7 +13,7 @@ import {
   string,
   toggle,
   valueOf,
-} from "../options.ts";
+} from "../shared/values/options.ts";
 import { parseUrl } from "../shared/schemas/registry_url.ts";
 
 export const idleTimeoutFlag = optional(option("--idle-timeout", duration, {

@@ -2,10 +2,10 @@
 
 import type { Cluster } from "../../client/cluster.ts";
 import { messageOf } from "../../core/errors.ts";
-import type { FoundSchema } from "../../registry/found_schemas.ts";
+import type { FoundSchema } from "../../registry/reading/found_schemas.ts";
 import { parserOf } from "../../schemas/parse.ts";
 import type { Schema } from "../../schemas/schema.ts";
-import { RegistryOutage, type SchemaRegistry } from "../../stream/schemas.ts";
+import { RegistryOutage, type SchemaRegistry } from "../../stream/serdes/schemas.ts";
 import { type CliContext, ExitCode } from "../context.ts";
 import { CommandError } from "../exit.ts";
 import type { RegistryOptions } from "../shared/schemas/registry.ts";

@@ -1,20 +1,34 @@
 /** `sluice stream test`. */
 
-import { ByteWriter } from "../../core/bytes.ts";
+import { ByteWriter } from "../../core/bytes/bytes.ts";
 import { messageOf, UsageError } from "../../core/errors.ts";
-import { savedText } from "../../core/text_file.ts";
+import { savedText } from "../../core/text/text_file.ts";
 import { LocalRun } from "../../stream/local_run.ts";
 import { lateReason } from "../../stream/runtime/late_records.ts";
-import { topologyOf } from "../../stream/subtopologies.ts";
-import type { AnySerde } from "../../stream/serde.ts";
-import { internalTopics, matches, serdesOfSource, topicsRead, type Topology } from "../../stream/topology.ts";
+import { topologyOf } from "../../stream/graph/subtopologies.ts";
+import type { AnySerde } from "../../stream/serdes/serde.ts";
+import {
+  internalTopics,
+  matches,
+  serdesOfSource,
+  topicsRead,
+  type Topology,
+} from "../../stream/graph/topology.ts";
 import { defineCommand, type ValuesOf } from "../command.ts";
-import { connectionFlags, type ConnectionOptions } from "../connect.ts";
+import { connectionFlags, type ConnectionOptions } from "../shared/connection/connect.ts";
 import { recordPrinter } from "../shared/records/format.ts";
 import { template } from "../shared/records/format_values.ts";
 import { type CliContext, complain, ExitCode, sayLine } from "../context.ts";
 import { linesOf } from "../../platform/lines.ts";
-import { argument, duration, message, option, optional, string, withDefault } from "../options.ts";
+import {
+  argument,
+  duration,
+  message,
+  option,
+  optional,
+  string,
+  withDefault,
+} from "../shared/values/options.ts";
 import { withoutMark } from "../shared/records/byte_order_mark.ts";
 import { jsonRecord, type WithSchemas } from "../shared/records/json_record.ts";
 import { callsIn, loadProgram, placed } from "./load_program.ts";

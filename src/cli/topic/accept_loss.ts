@@ -4,10 +4,10 @@ import { describeLogDirs } from "../../client/admin/cluster.ts";
 import { acceptLosses, damagedReplicas } from "../../client/admin/losses.ts";
 import { ErrorCode } from "../../protocol/error_codes.ts";
 import { defineCommand } from "../command.ts";
-import { resultFlags, withCluster } from "../connect.ts";
-import { argument, integer, message, multiple, option, string } from "../options.ts";
-import { printResult } from "../output.ts";
-import { chosenPartitions } from "../partitions.ts";
+import { resultFlags, withCluster } from "../shared/connection/connect.ts";
+import { argument, integer, message, multiple, option, string } from "../shared/values/options.ts";
+import { printResult } from "../shared/terminal/output.ts";
+import { chosenPartitions } from "../shared/values/partitions.ts";
 import { exitCodeForOutcomes } from "../refused.ts";
 
 export const acceptLossCommand = defineCommand({

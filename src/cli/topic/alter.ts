@@ -3,10 +3,10 @@
 import { alterTopic } from "../../admin/topics/change.ts";
 import { UsageError } from "../../core/errors.ts";
 import { defineCommand } from "../command.ts";
-import { distinctConfigs } from "../config_values.ts";
-import { connectionFlagsOfTopics, withCluster } from "../connect.ts";
+import { distinctConfigs } from "../shared/values/config_values.ts";
+import { connectionFlagsOfTopics, withCluster } from "../shared/connection/connect.ts";
 import { tell } from "../context.ts";
-import { argument, integer, message, multiple, option, optional, string } from "../options.ts";
+import { argument, integer, message, multiple, option, optional, string } from "../shared/values/options.ts";
 import { configFlag, deletedConfig, splitConfigs } from "./config_flags.ts";
 
 export const alterCommand = defineCommand({

@@ -3,12 +3,12 @@
 import type { Cluster } from "../../client/cluster.ts";
 import { fetchOnce } from "../../client/consumer/fetch_once.ts";
 import { type StartingPoint, startingPoints } from "../../client/consumer/positions.ts";
-import { sum } from "../../core/lists.ts";
+import { sum } from "../../core/collections/lists.ts";
 import { defineCommand } from "../command.ts";
-import { resultFlags, withCluster } from "../connect.ts";
-import { duration, message, option, withDefault } from "../options.ts";
-import { printResult, sizeCell } from "../output.ts";
-import { chosenPartitions, matchingTopics } from "../partitions.ts";
+import { resultFlags, withCluster } from "../shared/connection/connect.ts";
+import { duration, message, option, withDefault } from "../shared/values/options.ts";
+import { printResult, sizeCell } from "../shared/terminal/output.ts";
+import { chosenPartitions, matchingTopics } from "../shared/values/partitions.ts";
 import { topicNames } from "../shared/topic_names.ts";
 import { UsageError } from "../../core/errors.ts";
 

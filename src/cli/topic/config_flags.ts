@@ -2,9 +2,9 @@
 
 import { topicTable } from "../../config/table.ts";
 import { UsageError } from "../../core/errors.ts";
-import type { ConnectionOptions } from "../connect.ts";
-import { configName, parseConfig } from "../config_values.ts";
-import { type Message, message, multiple, option, valueOf } from "../options.ts";
+import type { ConnectionOptions } from "../shared/connection/connect.ts";
+import { configName, parseConfig } from "../shared/values/config_values.ts";
+import { type Message, message, multiple, option, valueOf } from "../shared/values/options.ts";
 
 /** A config of a topic, or a file of client configs, which --config means in all other commands. */
 type ConfigOrFile = readonly [name: string, value: string] | { readonly file: string };

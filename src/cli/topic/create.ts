@@ -3,10 +3,10 @@
 import { createTopics } from "../../client/admin/topics.ts";
 import { ErrorCode } from "../../protocol/error_codes.ts";
 import { defineCommand } from "../command.ts";
-import { connectionFlagsOfTopics, withCluster } from "../connect.ts";
+import { connectionFlagsOfTopics, withCluster } from "../shared/connection/connect.ts";
 import { tell } from "../context.ts";
-import { integer, message, option, toggle, withDefault } from "../options.ts";
-import { counted, outputFlags, printJson } from "../output.ts";
+import { integer, message, option, toggle, withDefault } from "../shared/values/options.ts";
+import { counted, outputFlags, printJson } from "../shared/terminal/output.ts";
 import { exitCodeForOutcomes } from "../refused.ts";
 import { configFlag, splitConfigs } from "./config_flags.ts";
 import { topicNames } from "../shared/topic_names.ts";

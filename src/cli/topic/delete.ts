@@ -4,11 +4,11 @@ import { deleteTopics } from "../../client/admin/topics.ts";
 import { ErrorCode } from "../../protocol/error_codes.ts";
 import { defineCommand } from "../command.ts";
 import { confirm, yesFlag } from "../confirm.ts";
-import { connectionFlags, withCluster } from "../connect.ts";
+import { connectionFlags, withCluster } from "../shared/connection/connect.ts";
 import { sayLine, tell } from "../context.ts";
-import { message, toggle } from "../options.ts";
-import { counted } from "../output.ts";
-import { isPattern, matchingTopics } from "../partitions.ts";
+import { message, toggle } from "../shared/values/options.ts";
+import { counted } from "../shared/terminal/output.ts";
+import { isPattern, matchingTopics } from "../shared/values/partitions.ts";
 import { exitCodeForOutcomes } from "../refused.ts";
 import { topicNames } from "../shared/topic_names.ts";
 

@@ -4,12 +4,12 @@ import type { OutputOf } from "../../admin/operation.ts";
 import { describeTopic } from "../../admin/topics/describe.ts";
 import { listTopics } from "../../client/admin/topics.ts";
 import { defineCommand, type ValuesOf } from "../command.ts";
-import { type ConnectionOptions, resultFlags, withCluster } from "../connect.ts";
+import { type ConnectionOptions, resultFlags, withCluster } from "../shared/connection/connect.ts";
 import { type CliContext, print } from "../context.ts";
-import { message, toggle } from "../options.ts";
-import { printJson, printTable, sizeCell, tableOf } from "../output.ts";
-import { matchingTopics } from "../partitions.ts";
-import { styleFor } from "../style.ts";
+import { message, toggle } from "../shared/values/options.ts";
+import { printJson, printTable, sizeCell, tableOf } from "../shared/terminal/output.ts";
+import { matchingTopics } from "../shared/values/partitions.ts";
+import { styleFor } from "../shared/terminal/style.ts";
 import { topicNames } from "../shared/topic_names.ts";
 import { printStorage, storageJson, storageOfTopics } from "./storage.ts";
 

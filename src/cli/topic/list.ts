@@ -2,10 +2,10 @@
 
 import { listTopics } from "../../admin/topics/describe.ts";
 import { defineCommand } from "../command.ts";
-import { resultFlags, withCluster } from "../connect.ts";
-import { message, toggle } from "../options.ts";
-import { printResult } from "../output.ts";
-import { matcherOf } from "../partitions.ts";
+import { resultFlags, withCluster } from "../shared/connection/connect.ts";
+import { message, toggle } from "../shared/values/options.ts";
+import { printResult } from "../shared/terminal/output.ts";
+import { matcherOf } from "../shared/values/partitions.ts";
 import { anyTopicNames } from "../shared/topic_names.ts";
 
 export const listCommand = defineCommand({

@@ -3,7 +3,7 @@
 import { describeLogDirs, type LogDirDescription, type ReplicaSize } from "../../client/admin/cluster.ts";
 import type { Cluster, TopicMetadata } from "../../client/cluster.ts";
 import type { CliContext } from "../context.ts";
-import { printTable, sizeCell, tableOf } from "../output.ts";
+import { printTable, sizeCell, tableOf } from "../shared/terminal/output.ts";
 
 /** Requests the replicas of topics from the brokers. */
 export async function storageOfTopics(

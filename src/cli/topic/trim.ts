@@ -2,10 +2,10 @@
 
 import { trimTopic } from "../../admin/topics/change.ts";
 import { defineCommand } from "../command.ts";
-import { resultFlags, withCluster } from "../connect.ts";
-import { argument, integer, message, multiple, option, string } from "../options.ts";
-import { printResult } from "../output.ts";
-import { absolutePosition, position } from "../position.ts";
+import { resultFlags, withCluster } from "../shared/connection/connect.ts";
+import { argument, integer, message, multiple, option, string } from "../shared/values/options.ts";
+import { printResult } from "../shared/terminal/output.ts";
+import { absolutePosition, position } from "../shared/values/position.ts";
 
 export const trimCommand = defineCommand({
   options: {

@@ -7,9 +7,9 @@ import { BrokerError } from "../../client/errors.ts";
 import { keyOf } from "../../client/group/topic_partitions.ts";
 import { UsageError } from "../../core/errors.ts";
 import { defineCommand } from "../command.ts";
-import { connectionFlags, withCluster } from "../connect.ts";
+import { connectionFlags, withCluster } from "../shared/connection/connect.ts";
 import { type CliContext, complain, tell } from "../context.ts";
-import { argument, message, multiple, string, toggle } from "../options.ts";
+import { argument, message, multiple, string, toggle } from "../shared/values/options.ts";
 
 export const abortCommand = defineCommand({
   options: {

@@ -3,13 +3,13 @@
 import { OperationError, type OutputOf } from "../../admin/operation.ts";
 import { describeTransaction } from "../../admin/transactions.ts";
 import { isOpen } from "../../client/admin/transactions.ts";
-import { addTo } from "../../core/lists.ts";
+import { addTo } from "../../core/collections/lists.ts";
 import { defineCommand } from "../command.ts";
-import { resultFlags, withCluster } from "../connect.ts";
+import { resultFlags, withCluster } from "../shared/connection/connect.ts";
 import { complain } from "../context.ts";
 import { shortPartitions } from "../shared/group_names.ts";
-import { message, someArguments, string } from "../options.ts";
-import { printResult } from "../output.ts";
+import { message, someArguments, string } from "../shared/values/options.ts";
+import { printResult } from "../shared/terminal/output.ts";
 import { inWords } from "./hanging.ts";
 
 type Described = OutputOf<typeof describeTransaction>;

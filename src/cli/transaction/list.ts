@@ -5,10 +5,10 @@ import type { Cluster } from "../../client/cluster.ts";
 import { UsageError } from "../../core/errors.ts";
 import { storedTransactionStates } from "../../protocol/records/transaction_states.ts";
 import { defineCommand } from "../command.ts";
-import { resultFlags, withCluster } from "../connect.ts";
+import { resultFlags, withCluster } from "../shared/connection/connect.ts";
 import type { CliContext } from "../context.ts";
-import { choice, duration, message, multiple, option, optional, toggle } from "../options.ts";
-import { printResult } from "../output.ts";
+import { choice, duration, message, multiple, option, optional, toggle } from "../shared/values/options.ts";
+import { printResult } from "../shared/terminal/output.ts";
 import { inWords } from "./hanging.ts";
 
 export const listCommand = defineCommand({

@@ -3,7 +3,7 @@
 import { message } from "@optique/core/message";
 import { deleteUser } from "../../admin/access/users.ts";
 import { defineCommand } from "../command.ts";
-import { connectionFlags, withCluster } from "../connect.ts";
+import { connectionFlags, withCluster } from "../shared/connection/connect.ts";
 import { userName } from "./flags.ts";
 
 export const deleteCommand = defineCommand({

@@ -1,12 +1,20 @@
 /** Shared by the user commands. */
 
 import { createUser, expectUser, setPassword } from "../../admin/access/users.ts";
-import { DEFAULT_ITERATIONS, MAX_ITERATIONS, MIN_ITERATIONS } from "../../security/sasl/scram_keys.ts";
+import { DEFAULT_ITERATIONS, MAX_ITERATIONS, MIN_ITERATIONS } from "../../security/sasl/scram/scram_keys.ts";
 import type { ValuesOf } from "../command.ts";
-import { type ConnectionOptions, withCluster } from "../connect.ts";
+import { type ConnectionOptions, withCluster } from "../shared/connection/connect.ts";
 import type { CliContext } from "../context.ts";
-import { argument, integer, message, option, optional, string, withDefault } from "../options.ts";
-import { readPassword } from "../password.ts";
+import {
+  argument,
+  integer,
+  message,
+  option,
+  optional,
+  string,
+  withDefault,
+} from "../shared/values/options.ts";
+import { readPassword } from "../shared/connection/password.ts";
 
 export const userName = argument(string({ metavar: "USER" }));
 

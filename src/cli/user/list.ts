@@ -3,8 +3,8 @@
 import { message } from "@optique/core/message";
 import { listUsers } from "../../admin/access/users.ts";
 import { defineCommand } from "../command.ts";
-import { resultFlags, withCluster } from "../connect.ts";
-import { printResult } from "../output.ts";
+import { resultFlags, withCluster } from "../shared/connection/connect.ts";
+import { printResult } from "../shared/terminal/output.ts";
 
 export const listCommand = defineCommand({
   sharedOptions: resultFlags,

@@ -2,7 +2,7 @@
 
 import { message } from "@optique/core/message";
 import { defineCommand } from "../command.ts";
-import { connectionFlags } from "../connect.ts";
+import { connectionFlags } from "../shared/connection/connect.ts";
 import { givePassword, passwordFlags } from "./flags.ts";
 
 export const passwordCommand = defineCommand({

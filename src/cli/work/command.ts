@@ -2,7 +2,7 @@
 
 import { UsageError } from "../../core/errors.ts";
 import { defineCommand, type ValuesOf } from "../command.ts";
-import { connectionFlagsWithTimeout, type ConnectionOptions } from "../connect.ts";
+import { connectionFlagsWithTimeout, type ConnectionOptions } from "../shared/connection/connect.ts";
 import {
   argument,
   duration,
@@ -15,7 +15,7 @@ import {
   toggle,
   valueOf,
   withDefault,
-} from "../options.ts";
+} from "../shared/values/options.ts";
 
 /** The message has no part of the URL, which may contain a secret. */
 function parseServiceUrl(text: string): URL {

@@ -2,10 +2,10 @@
 
 import type { Delivery, Outcome } from "../../client/share/locks.ts";
 import { messageOf, UsageError } from "../../core/errors.ts";
-import { sum } from "../../core/lists.ts";
-import { encodeUtf8 } from "../../core/utf8.ts";
+import { sum } from "../../core/collections/lists.ts";
+import { encodeUtf8 } from "../../core/bytes/utf8.ts";
 import { isExecutable, type RunningCommand, startCommand } from "../../platform/adapters/user_command.ts";
-import { within } from "../../platform/within.ts";
+import { within } from "../../platform/time/within.ts";
 import type { CliContext } from "../context.ts";
 import { CommandError } from "../exit.ts";
 import type { WorkOptions } from "./command.ts";

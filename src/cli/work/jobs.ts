@@ -1,8 +1,8 @@
 /** The common parts of jobs that a command runs and jobs that a service runs. */
 
 import type { Delivery, Outcome } from "../../client/share/locks.ts";
-import { toBase64 } from "../../core/base64.ts";
-import { textOf } from "../../core/utf8.ts";
+import { toBase64 } from "../../core/bytes/base64.ts";
+import { textOf } from "../../core/bytes/utf8.ts";
 
 export interface Jobs {
   /** Rejects when no job can run, which stops the worker. */

@@ -2,11 +2,11 @@
 
 import { keyOf } from "../../client/group/topic_partitions.ts";
 import { ShareWorker } from "../../client/share/worker.ts";
-import { withCommas } from "../../core/amounts.ts";
+import { withCommas } from "../../core/text/amounts.ts";
 import { UsageError } from "../../core/errors.ts";
-import { withCluster } from "../connect.ts";
+import { withCluster } from "../shared/connection/connect.ts";
 import { type CliContext, sayLine, tell } from "../context.ts";
-import { listenForInterrupts } from "../interrupt.ts";
+import { listenForInterrupts } from "../shared/terminal/interrupt.ts";
 import type { WorkOptions } from "./command.ts";
 import { commandJobs } from "./command_jobs.ts";
 import type { Jobs } from "./jobs.ts";

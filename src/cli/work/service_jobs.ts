@@ -1,12 +1,12 @@
 /** Sends each record to an HTTP service: the value is the body of a POST request, and the rest is in its headers. */
 
 import type { Delivery, Outcome } from "../../client/share/locks.ts";
-import { toBase64 } from "../../core/base64.ts";
+import { toBase64 } from "../../core/bytes/base64.ts";
 import { messageOf, UsageError } from "../../core/errors.ts";
-import { encodeUtf8, textOf } from "../../core/utf8.ts";
-import { isLoopback } from "../../platform/address.ts";
+import { encodeUtf8, textOf } from "../../core/bytes/utf8.ts";
+import { isLoopback } from "../../platform/network/address.ts";
 import { bodyOf } from "../../platform/http_body.ts";
-import { Retries } from "../../platform/retries.ts";
+import { Retries } from "../../platform/time/retries.ts";
 import { type CliContext, sayLine } from "../context.ts";
 import { CommandError } from "../exit.ts";
 import type { WorkOptions } from "./command.ts";

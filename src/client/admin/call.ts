@@ -2,7 +2,7 @@
 
 import { ErrorCode } from "../../protocol/error_codes.ts";
 import type { Api, Decoded, Encodable } from "../../protocol/schema.ts";
-import { Retries } from "../../platform/retries.ts";
+import { Retries } from "../../platform/time/retries.ts";
 import type { Cluster } from "../cluster.ts";
 import { BrokerError } from "../errors.ts";
 

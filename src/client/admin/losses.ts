@@ -5,7 +5,7 @@ import type { Cluster } from "../cluster.ts";
 import { requestTopics } from "../leaders.ts";
 import type { Outcome } from "./call.ts";
 import type { LogDirDescription, ReplicaSize } from "./cluster.ts";
-import { outcomesOfReplicas } from "./disk_moves.ts";
+import { outcomesOfReplicas } from "./moves/disk_moves.ts";
 
 /** The replicas that lack records; the directories must be described with their storage. */
 export function damagedReplicas(dirs: readonly LogDirDescription[]): ReplicaSize[] {

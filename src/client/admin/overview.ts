@@ -1,7 +1,7 @@
 /** The state of a whole cluster, from its brokers and the leader of the quorum. */
 
-import { runSteps } from "../../core/runner.ts";
-import { within } from "../../platform/within.ts";
+import { runSteps } from "../../core/work/runner.ts";
+import { within } from "../../platform/time/within.ts";
 import type { Cluster, TopicMetadata } from "../cluster.ts";
 import { BrokerError, UnreachableError } from "../errors.ts";
 import {
@@ -14,7 +14,7 @@ import {
 import { cordonedBrokers } from "./brokers.ts";
 import { topicConfigValues } from "./configs.ts";
 import { describeQuorum, type QuorumDescription } from "./quorum.ts";
-import { listReassignments, type Reassignment } from "./reassignments.ts";
+import { listReassignments, type Reassignment } from "./moves/reassignments.ts";
 import { isUnderReplicated, listTopics } from "./topics.ts";
 
 /**

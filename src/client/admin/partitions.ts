@@ -1,7 +1,7 @@
 /** Describes partitions: their replicas, offsets and sizes. */
 
-import { runSteps } from "../../core/runner.ts";
-import { mapSteps } from "../../core/steps.ts";
+import { runSteps } from "../../core/work/runner.ts";
+import { mapSteps } from "../../core/work/steps.ts";
 import type { Cluster, PartitionMetadata } from "../cluster.ts";
 import { keyOf } from "../group/topic_partitions.ts";
 import { EARLIEST, EARLIEST_LOCAL, LATEST, reachableOffsets } from "../offsets.ts";

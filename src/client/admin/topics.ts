@@ -1,6 +1,6 @@
 /** Creates, lists, grows, trims and deletes topics. */
 
-import { ZERO_UUID } from "../../core/uuid.ts";
+import { ZERO_UUID } from "../../core/bytes/uuid.ts";
 import { ErrorCode } from "../../protocol/error_codes.ts";
 import { createTopics as createTopicsApi } from "../../protocol/messages/19_create_topics.ts";
 import { deleteTopics as deleteTopicsApi } from "../../protocol/messages/20_delete_topics.ts";

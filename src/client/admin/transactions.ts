@@ -1,6 +1,6 @@
 /** Lists, describes and aborts transactions, including hanging ones, which no coordinator knows (KIP-664). */
 
-import type { Long } from "../../core/long.ts";
+import type { Long } from "../../core/bytes/long.ts";
 import { ErrorCode } from "../../protocol/error_codes.ts";
 import { writeTxnMarkers } from "../../protocol/messages/27_write_txn_markers.ts";
 import { describeProducers } from "../../protocol/messages/61_describe_producers.ts";

@@ -1,6 +1,6 @@
 /** Reads once from a partition, for callers that need no consumer. */
 
-import { ZERO_UUID } from "../../core/uuid.ts";
+import { ZERO_UUID } from "../../core/bytes/uuid.ts";
 import { fetch } from "../../protocol/messages/01_fetch.ts";
 import { ErrorCode } from "../../protocol/error_codes.ts";
 import type { Cluster } from "../cluster.ts";

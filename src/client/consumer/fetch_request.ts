@@ -1,6 +1,6 @@
 /** Builds Fetch requests, and finds the results for each partition in the response. */
 
-import { ZERO_UUID } from "../../core/uuid.ts";
+import { ZERO_UUID } from "../../core/bytes/uuid.ts";
 import { fetch } from "../../protocol/messages/01_fetch.ts";
 import type { Decoded, Encodable } from "../../protocol/schema.ts";
 import type { TopicPartition } from "../leaders.ts";

@@ -5,9 +5,9 @@ import { readControlKey } from "../../records/control_record.ts";
 import { payloadOf } from "../../records/payload.ts";
 import { RecordCursor } from "../../records/record.ts";
 import { DecodeError } from "../../core/errors.ts";
-import type { Long } from "../../core/long.ts";
-import { runSteps, type Work } from "../../core/runner.ts";
-import { outcomeOf, type Steps } from "../../core/steps.ts";
+import type { Long } from "../../core/bytes/long.ts";
+import { runSteps, type Work } from "../../core/work/runner.ts";
+import { outcomeOf, type Steps } from "../../core/work/steps.ts";
 import type { TopicPartition } from "../leaders.ts";
 
 /** A view of a record, valid until the next one is visited. */

@@ -3,12 +3,12 @@
  * of bounded size. It knows nothing about groups: its caller adds and removes partitions.
  */
 
-import { Deque } from "../../core/deque.ts";
+import { Deque } from "../../core/collections/deque.ts";
 import { asError, DecodeError, messageOf } from "../../core/errors.ts";
-import { ZERO_UUID } from "../../core/uuid.ts";
+import { ZERO_UUID } from "../../core/bytes/uuid.ts";
 import { ErrorCode } from "../../protocol/error_codes.ts";
 import { fetch } from "../../protocol/messages/01_fetch.ts";
-import { Retries } from "../../platform/retries.ts";
+import { Retries } from "../../platform/time/retries.ts";
 import type { Cluster } from "../cluster.ts";
 import {
   BrokerError,

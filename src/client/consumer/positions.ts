@@ -1,6 +1,6 @@
 /** Resolves a start position, such as "the last hour", to an offset in each partition. */
 
-import type { Long } from "../../core/long.ts";
+import type { Long } from "../../core/bytes/long.ts";
 import type { Cluster } from "../cluster.ts";
 import type { TopicPartition } from "../leaders.ts";
 import { EARLIEST, findOffsets, type Isolation, LATEST } from "../offsets.ts";

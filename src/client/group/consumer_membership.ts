@@ -4,8 +4,8 @@
  */
 
 import { asError, messageOf } from "../../core/errors.ts";
-import { uuidFromRandom } from "../../core/uuid.ts";
-import { NetworkError } from "../../platform/network.ts";
+import { uuidFromRandom } from "../../core/bytes/uuid.ts";
+import { NetworkError } from "../../platform/network/network.ts";
 import { ErrorCode, errorInfo } from "../../protocol/error_codes.ts";
 import { consumerGroupHeartbeat } from "../../protocol/messages/68_consumer_group_heartbeat.ts";
 import { BrokerError, isRetriable } from "../errors.ts";
@@ -13,7 +13,7 @@ import { Gate } from "../gate.ts";
 import { Repeater } from "../repeater.ts";
 import { NO_GENERATION, type TopicPartitions } from "./consumer_protocol.ts";
 import { type AssignedTopic, HeartbeatPauses, JOIN_EPOCH, LEAVE_EPOCH } from "./heartbeats.ts";
-import type { GroupMembership, Joined, MembershipParts } from "./membership.ts";
+import type { GroupMembership, Joined, MembershipParts } from "./member/membership.ts";
 import { minus } from "./topic_partitions.ts";
 
 /** Partitions and topic names, both by topic id. */

@@ -4,9 +4,9 @@
  * decoding is lenient: newer versions are read as far as they are known, and fields at the end may be missing.
  */
 
-import { ByteReader, ByteWriter } from "../../core/bytes.ts";
+import { ByteReader, ByteWriter } from "../../core/bytes/bytes.ts";
 import { DecodeError } from "../../core/errors.ts";
-import { compareTexts } from "../../core/lists.ts";
+import { compareTexts } from "../../core/collections/lists.ts";
 import { codecOf } from "../../protocol/codec.ts";
 import {
   consumerProtocolAssignment,

@@ -5,14 +5,14 @@
  */
 
 import { messageOf } from "../../core/errors.ts";
-import { type Address, NetworkError } from "../../platform/network.ts";
+import { type Address, NetworkError } from "../../platform/network/network.ts";
 import { ErrorCode } from "../../protocol/error_codes.ts";
 import { findCoordinator } from "../../protocol/messages/10_find_coordinator.ts";
 import type { Api, Decoded, Encodable } from "../../protocol/schema.ts";
-import { Retries } from "../../platform/retries.ts";
+import { Retries } from "../../platform/time/retries.ts";
 import type { Cluster } from "../cluster.ts";
-import type { ClientConnection } from "../connection.ts";
-import { Connections } from "../connections.ts";
+import type { ClientConnection } from "../connection/connection.ts";
+import { Connections } from "../connection/connections.ts";
 import { BrokerError, isConnectionError, mustSucceed, UnreachableError } from "../errors.ts";
 
 /** Requests of one lane wait for each other; lanes are independent. */

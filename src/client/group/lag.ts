@@ -1,9 +1,9 @@
 /** The lag of a group: how far it is behind the ends of its partitions. */
 
 import { lagAt } from "../../core/lag.ts";
-import type { Long } from "../../core/long.ts";
-import { runSteps } from "../../core/runner.ts";
-import { mapSteps } from "../../core/steps.ts";
+import type { Long } from "../../core/bytes/long.ts";
+import { runSteps } from "../../core/work/runner.ts";
+import { mapSteps } from "../../core/work/steps.ts";
 import type { Cluster } from "../cluster.ts";
 import { BrokerError, isConnectionError, UnreachableError } from "../errors.ts";
 import { comparePlaces, type TopicPartition } from "../leaders.ts";

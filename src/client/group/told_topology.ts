@@ -3,7 +3,7 @@
  * clients that describe the group can read it. Other assignors have other data there.
  */
 
-import { decodeUtf8 } from "../../core/bytes.ts";
+import { decodeUtf8 } from "../../core/bytes/bytes.ts";
 import { DecodeError } from "../../core/errors.ts";
 import { userDataOf } from "./consumer_protocol.ts";
 

@@ -1,6 +1,6 @@
 /** A batch of records for one partition, from the first record to the broker's response. */
 
-import type { Long } from "../../core/long.ts";
+import type { Long } from "../../core/bytes/long.ts";
 import { assert } from "../../core/assert.ts";
 import { BatchCursor, setProducer } from "../../records/batch.ts";
 import { BatchBuilder } from "../../records/batch_builder.ts";

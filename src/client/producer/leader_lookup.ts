@@ -1,7 +1,7 @@
 /** Keeps the partition leaders of a producer up to date, and notices deleted topics. */
 
 import { messageOf } from "../../core/errors.ts";
-import { Retries } from "../../platform/retries.ts";
+import { Retries } from "../../platform/time/retries.ts";
 import type { Cluster } from "../cluster.ts";
 import { MissingTopics } from "../missing_topics.ts";
 import type { PartitionQueue } from "./queue.ts";

@@ -1,6 +1,6 @@
 /** The options, records and reports of a producer. */
 
-import type { Long } from "../../core/long.ts";
+import type { Long } from "../../core/bytes/long.ts";
 import type { CompressionName } from "../../records/compression/codec.ts";
 import type { RecordHeader } from "../../records/record.ts";
 import type { Transaction } from "../transactions/transaction.ts";

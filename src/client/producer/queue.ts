@@ -3,7 +3,7 @@
  * without breaking the order, and its sequence number (KIP-98, KIP-360).
  */
 
-import { Deque } from "../../core/deque.ts";
+import { Deque } from "../../core/collections/deque.ts";
 import { type ProducerBatch, sequenceAfter } from "./batch.ts";
 
 /** The id and epoch of a producer. */

@@ -1,7 +1,7 @@
 /** Builds Produce requests, and finds the results for each batch in the response. */
 
-import { addTo } from "../../core/lists.ts";
-import { ZERO_UUID } from "../../core/uuid.ts";
+import { addTo } from "../../core/collections/lists.ts";
+import { ZERO_UUID } from "../../core/bytes/uuid.ts";
 import { ErrorCode } from "../../protocol/error_codes.ts";
 import { produce } from "../../protocol/messages/00_produce.ts";
 import type { Decoded, Encodable } from "../../protocol/schema.ts";

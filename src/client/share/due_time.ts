@@ -1,6 +1,6 @@
 /** Writes the time at which a record is due for the workers of a share group. */
 
-import { encodeUtf8 } from "../../core/utf8.ts";
+import { encodeUtf8 } from "../../core/bytes/utf8.ts";
 import { DELIVER_AT_HEADER } from "../../protocol/records/queue_headers.ts";
 import type { ProducerRecord } from "../producer/options.ts";
 

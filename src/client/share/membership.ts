@@ -1,7 +1,7 @@
 /** One member of a share group (KIP-932): sends heartbeats, receives its partitions, and leaves. */
 
 import { messageOf } from "../../core/errors.ts";
-import { uuidFromRandom } from "../../core/uuid.ts";
+import { uuidFromRandom } from "../../core/bytes/uuid.ts";
 import { ErrorCode } from "../../protocol/error_codes.ts";
 import { shareGroupHeartbeat } from "../../protocol/messages/76_share_group_heartbeat.ts";
 import type { Cluster } from "../cluster.ts";

@@ -1,6 +1,6 @@
 /** A topic with a share group as a job queue: prepares the group for its workers, and tells whether work is left. */
 
-import { Retries } from "../../platform/retries.ts";
+import { Retries } from "../../platform/time/retries.ts";
 import { ErrorCode } from "../../protocol/error_codes.ts";
 import { describeConfigs as describeConfigsApi } from "../../protocol/messages/32_describe_configs.ts";
 import { alterConfigs, type ConfigChange, describeConfigs, ResourceType } from "../admin/configs.ts";

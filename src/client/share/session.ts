@@ -4,13 +4,13 @@
  */
 
 import { messageOf } from "../../core/errors.ts";
-import { NetworkError } from "../../platform/network.ts";
-import { Retries } from "../../platform/retries.ts";
+import { NetworkError } from "../../platform/network/network.ts";
+import { Retries } from "../../platform/time/retries.ts";
 import { ErrorCode } from "../../protocol/error_codes.ts";
 import { shareFetch } from "../../protocol/messages/78_share_fetch.ts";
 import { shareAcknowledge } from "../../protocol/messages/79_share_acknowledge.ts";
 import type { Cluster } from "../cluster.ts";
-import { ClientConnection } from "../connection.ts";
+import { ClientConnection } from "../connection/connection.ts";
 import { BrokerError, isConnectionError, isRetriable, mustSucceed } from "../errors.ts";
 import { keyOf } from "../group/topic_partitions.ts";
 import {

@@ -3,10 +3,10 @@
  * free slots, renews the locks of running jobs, and follows leaders. It waits for brokers that are down.
  */
 
-import { Deque } from "../../core/deque.ts";
+import { Deque } from "../../core/collections/deque.ts";
 import { asError, messageOf } from "../../core/errors.ts";
-import { sum } from "../../core/lists.ts";
-import { textOf } from "../../core/utf8.ts";
+import { sum } from "../../core/collections/lists.ts";
+import { textOf } from "../../core/bytes/utf8.ts";
 import type { Timer } from "../../platform/platform.ts";
 import { DELIVER_AT_HEADER } from "../../protocol/records/queue_headers.ts";
 import type { Cluster } from "../cluster.ts";

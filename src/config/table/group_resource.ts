@@ -1,7 +1,7 @@
 /** The configs of one group. */
 
 import { boolean, choice, int, text } from "../definition.ts";
-import { deadLetterTopic, shareOffsetReset } from "../rules.ts";
+import { deadLetterTopic, shareOffsetReset } from "../changes/rules.ts";
 import { follows } from "./broker.ts";
 
 export const groupResourceConfigs = {

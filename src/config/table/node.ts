@@ -1,7 +1,7 @@
 /** What a node is and what its broker does for topics, fetches and producers. */
 
 import { boolean, int, javaClass, list, text } from "../definition.ts";
-import { noneEmpty } from "../rules.ts";
+import { noneEmpty } from "../changes/rules.ts";
 
 export const nodeConfigs = {
   "node.id": int("The id of this node, unique in its cluster.", 1, {

@@ -1,7 +1,7 @@
 /** Tiered storage (KIP-405). */
 
 import { boolean, double, int, list, long, LONG_MAX, secret, text } from "../definition.ts";
-import { containerUrl, endpointUrl, storageUrl } from "../rules.ts";
+import { containerUrl, endpointUrl, storageUrl } from "../changes/rules.ts";
 
 export const remoteStorageConfigs = {
   "remote.storage.url": text(

@@ -1,7 +1,7 @@
 /** Replicas, leadership and the life of brokers in a cluster. */
 
 import { boolean, int, long, text } from "../definition.ts";
-import { aboveZero } from "../rules.ts";
+import { aboveZero } from "../changes/rules.ts";
 
 export const replicationConfigs = {
   "num.replica.fetchers": int("How many connections a broker uses to fetch from each other broker.", 1, {

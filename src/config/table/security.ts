@@ -1,6 +1,6 @@
 /** Authorization, delegation tokens and TLS. */
 
-import { authorizer, principals } from "../rules.ts";
+import { authorizer, principals } from "../changes/rules.ts";
 import { boolean, choice, javaClass, list, long, secret, text } from "../definition.ts";
 
 const STORE_TYPE =

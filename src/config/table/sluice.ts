@@ -1,7 +1,7 @@
 /** Configs that Apache Kafka does not have. */
 
 import { boolean, choice, double, int, list, long, text } from "../definition.ts";
-import { coreCount } from "../rules.ts";
+import { coreCount } from "../changes/rules.ts";
 
 export const sluiceConfigs = {
   "http.listen": text(

@@ -1,7 +1,7 @@
 /** The configs of a topic. */
 
 import { boolean, int, list, long, LONG_MAX } from "../definition.ts";
-import { throttledReplicas } from "../rules.ts";
+import { throttledReplicas } from "../changes/rules.ts";
 import { follows } from "./broker.ts";
 
 export const topicConfigs = {

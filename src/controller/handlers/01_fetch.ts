@@ -4,14 +4,14 @@
  */
 
 import type { LeaderEpoch, Offset } from "../../core/ids.ts";
-import { METADATA_TOPIC_ID } from "../../core/uuid.ts";
+import { METADATA_TOPIC_ID } from "../../core/bytes/uuid.ts";
 import { ErrorCode } from "../../protocol/error_codes.ts";
 import { fetch, type FetchRequest } from "../../protocol/messages/01_fetch.ts";
 import type { OffsetAndEpoch } from "../../raft/types.ts";
 import { ClusterRight } from "../../security/acl/rights.ts";
-import { type Handler, handler } from "../../server/registry.ts";
+import { type Handler, handler } from "../../server/handlers.ts";
 import type { ControllerContext } from "../context.ts";
-import { METADATA_TOPIC } from "../../quorum/metadata_log.ts";
+import { METADATA_TOPIC } from "../../quorum/files/metadata_log.ts";
 import { clusterProblem, keyOf, leaderOf, nodeEndpoints } from "../quorum_partition.ts";
 
 /** The first version with the follower's high watermark (KIP-1166). */

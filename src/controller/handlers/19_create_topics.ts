@@ -6,12 +6,12 @@
 import { createTopics, type CreateTopicsResponse } from "../../protocol/messages/19_create_topics.ts";
 import { ErrorCode } from "../../protocol/error_codes.ts";
 import { ClusterRight, TopicRight } from "../../security/acl/rights.ts";
-import { type Handler, handler } from "../../server/registry.ts";
-import { untilBrokersKnow } from "../broker_awareness.ts";
+import { type Handler, handler } from "../../server/handlers.ts";
+import { untilBrokersKnow } from "../brokers/broker_awareness.ts";
 import type { ControllerContext, PlanPoint } from "../context.ts";
 import { errorOf, isRefusal, type Refusal, refuse } from "../outcome.ts";
 import type { MetadataRecordDraft } from "../../metadata/record_codec.ts";
-import { TopicCreations } from "../topic_creation.ts";
+import { TopicCreations } from "../partitions/topic_creation.ts";
 
 export function createTopicsHandler(controller: ControllerContext): Handler {
   return handler(createTopics, async (request, context) => {

@@ -4,16 +4,16 @@
  */
 
 import type { Uuid } from "../../core/ids.ts";
-import { mapSteps } from "../../core/steps.ts";
-import { ZERO_UUID } from "../../core/uuid.ts";
+import { mapSteps } from "../../core/work/steps.ts";
+import { ZERO_UUID } from "../../core/bytes/uuid.ts";
 import type { MetadataImage, TopicImage } from "../../metadata/image.ts";
 import type { MetadataRecordDraft } from "../../metadata/record_codec.ts";
 import { ErrorCode } from "../../protocol/error_codes.ts";
 import { deleteTopics, type DeleteTopicsRequest } from "../../protocol/messages/20_delete_topics.ts";
 import { ClusterRight, TopicRight } from "../../security/acl/rights.ts";
-import type { Access } from "../../server/access.ts";
-import { type Handler, handler, type RequestContext } from "../../server/registry.ts";
-import { untilBrokersKnow } from "../broker_awareness.ts";
+import type { Access } from "../../server/access/access.ts";
+import { type Handler, handler, type RequestContext } from "../../server/handlers.ts";
+import { untilBrokersKnow } from "../brokers/broker_awareness.ts";
 import type { ControllerContext } from "../context.ts";
 import { errorOf, isRefusal, type Refusal, refuse } from "../outcome.ts";
 

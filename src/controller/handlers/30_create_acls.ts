@@ -3,7 +3,7 @@
  * An invalid one does not affect the others.
  */
 
-import { uuidFromRandom } from "../../core/uuid.ts";
+import { uuidFromRandom } from "../../core/bytes/uuid.ts";
 import { MetadataVersion } from "../../metadata/features.ts";
 import type { MetadataRecordDraft } from "../../metadata/record_codec.ts";
 import { ErrorCode } from "../../protocol/error_codes.ts";
@@ -16,8 +16,8 @@ import { refusalOf } from "../../protocol/refusals.ts";
 import { type Acl, aclKey } from "../../security/acl/acl.ts";
 import { MAX_ACLS_PER_REQUEST, newAclProblem } from "../../security/acl/new_acl.ts";
 import { ClusterRight } from "../../security/acl/rights.ts";
-import { NO_AUTHORIZER } from "../../server/describe_acls.ts";
-import { type Handler, handler } from "../../server/registry.ts";
+import { NO_AUTHORIZER } from "../../server/shared_apis/describe_acls.ts";
+import { type Handler, handler } from "../../server/handlers.ts";
 import type { ControllerContext, Plan, PlanPoint } from "../context.ts";
 import { errorOf, isRefusal, type Refusal, refuse } from "../outcome.ts";
 

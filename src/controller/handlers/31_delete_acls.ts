@@ -6,8 +6,8 @@ import { deleteAcls, type DeleteAclsRequest } from "../../protocol/messages/31_d
 import { refusalOf } from "../../protocol/refusals.ts";
 import { AclSearch, unknownInFilter } from "../../security/acl/filter.ts";
 import { ClusterRight } from "../../security/acl/rights.ts";
-import { NO_AUTHORIZER } from "../../server/describe_acls.ts";
-import { type Handler, handler } from "../../server/registry.ts";
+import { NO_AUTHORIZER } from "../../server/shared_apis/describe_acls.ts";
+import { type Handler, handler } from "../../server/handlers.ts";
 import type { ControllerContext, PlanPoint } from "../context.ts";
 import { errorOf, isRefusal, refuse } from "../outcome.ts";
 import { MAX_ACLS_PER_REQUEST } from "../../security/acl/new_acl.ts";

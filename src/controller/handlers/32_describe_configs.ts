@@ -7,8 +7,8 @@ import { topicNameProblem } from "../../core/topic_names.ts";
 import { BrokerConfig } from "../../config/broker_config.ts";
 import { brokerConfigs, configsOf } from "../../metadata/image.ts";
 import { describeConfigs } from "../../protocol/messages/32_describe_configs.ts";
-import { describeConfigsOf } from "../../server/describe_configs.ts";
-import { type Handler, handler } from "../../server/registry.ts";
+import { describeConfigsOf } from "../../server/shared_apis/describe_configs.ts";
+import { type Handler, handler } from "../../server/handlers.ts";
 import type { ControllerContext } from "../context.ts";
 
 export function describeConfigsHandler(

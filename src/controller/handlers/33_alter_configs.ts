@@ -5,7 +5,7 @@
 
 import { ErrorCode } from "../../protocol/error_codes.ts";
 import { alterConfigs } from "../../protocol/messages/33_alter_configs.ts";
-import { type Handler, handler } from "../../server/registry.ts";
+import { type Handler, handler } from "../../server/handlers.ts";
 import { alterConfigsOf } from "../config_changes.ts";
 import type { ControllerContext } from "../context.ts";
 import { refuse } from "../outcome.ts";

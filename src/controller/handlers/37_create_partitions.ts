@@ -13,13 +13,13 @@ import {
   type CreatePartitionsResponse,
 } from "../../protocol/messages/37_create_partitions.ts";
 import { TopicRight } from "../../security/acl/rights.ts";
-import { type Handler, handler } from "../../server/registry.ts";
-import type { ClusterView } from "../cluster_view.ts";
-import { untilBrokersKnow } from "../broker_awareness.ts";
+import { type Handler, handler } from "../../server/handlers.ts";
+import type { ClusterView } from "../partitions/cluster_view.ts";
+import { untilBrokersKnow } from "../brokers/broker_awareness.ts";
 import type { ControllerContext, PlanPoint } from "../context.ts";
-import { assignmentProblem, newPartitions, place } from "../new_partitions.ts";
+import { assignmentProblem, newPartitions, place } from "../partitions/new_partitions.ts";
 import { errorOf, isRefusal, type Refusal, refuse } from "../outcome.ts";
-import { MAX_PARTITIONS_PER_REQUEST } from "../topic_creation.ts";
+import { MAX_PARTITIONS_PER_REQUEST } from "../partitions/topic_creation.ts";
 
 /** The first version whose clients know THROTTLING_QUOTA_EXCEEDED (KIP-599). */
 const STRICT_QUOTA_SINCE = 3;

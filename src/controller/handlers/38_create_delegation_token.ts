@@ -1,12 +1,12 @@
 /** CreateDelegationToken (38), versions 1 to 3: KIP-48, and since version 3 also for other users (KIP-373). */
 
-import { uuidFromRandom } from "../../core/uuid.ts";
+import { uuidFromRandom } from "../../core/bytes/uuid.ts";
 import { ErrorCode } from "../../protocol/error_codes.ts";
 import { createDelegationToken } from "../../protocol/messages/38_create_delegation_token.ts";
 import { UserRight } from "../../security/acl/rights.ts";
 import { tokenHmac } from "../../security/delegation_tokens.ts";
 import { principalText } from "../../security/principal.ts";
-import { type Handler, handler } from "../../server/registry.ts";
+import { type Handler, handler } from "../../server/handlers.ts";
 import type { ControllerContext } from "../context.ts";
 import { tokenSecret } from "../delegation_tokens.ts";
 import { isRefusal } from "../outcome.ts";

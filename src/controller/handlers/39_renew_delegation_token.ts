@@ -1,7 +1,7 @@
 /** RenewDelegationToken (39), versions 1 and 2: extends a token, up to its longest lifetime (KIP-48). */
 
 import { renewDelegationToken } from "../../protocol/messages/39_renew_delegation_token.ts";
-import { type Handler, handler } from "../../server/registry.ts";
+import { type Handler, handler } from "../../server/handlers.ts";
 import type { ControllerContext } from "../context.ts";
 import { changeExpiry, EXPIRED, isExpired, mayRenew, NOT_OWNER } from "../delegation_tokens.ts";
 

@@ -4,7 +4,7 @@
  */
 
 import { expireDelegationToken } from "../../protocol/messages/40_expire_delegation_token.ts";
-import { type Handler, handler } from "../../server/registry.ts";
+import { type Handler, handler } from "../../server/handlers.ts";
 import type { ControllerContext } from "../context.ts";
 import { changeExpiry, EXPIRED, isExpired, mayRenew, NOT_OWNER } from "../delegation_tokens.ts";
 

@@ -5,11 +5,11 @@ import type { MetadataRecordDraft } from "../../metadata/record_codec.ts";
 import { ErrorCode } from "../../protocol/error_codes.ts";
 import { electLeaders, type ElectLeadersRequest } from "../../protocol/messages/43_elect_leaders.ts";
 import { ClusterRight } from "../../security/acl/rights.ts";
-import { type Handler, handler } from "../../server/registry.ts";
-import type { ClusterView } from "../cluster_view.ts";
+import { type Handler, handler } from "../../server/handlers.ts";
+import type { ClusterView } from "../partitions/cluster_view.ts";
 import type { ControllerContext } from "../context.ts";
 import { errorOf, isRefusal, type Refusal, refuse } from "../outcome.ts";
-import { partitionChange } from "../partition_change.ts";
+import { partitionChange } from "../partitions/partition_change.ts";
 import { uncleanElection } from "../upkeep/unclean_elections.ts";
 
 type ElectionType = "preferred" | "unclean";

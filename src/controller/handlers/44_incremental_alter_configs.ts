@@ -3,15 +3,19 @@
  * Each node handles its own log levels, whether it is the active controller or not.
  */
 
-import { AlterOperation, applyChanges } from "../../config/alter.ts";
+import { AlterOperation, applyChanges } from "../../config/changes/alter.ts";
 import { ErrorCode } from "../../protocol/error_codes.ts";
 import {
   incrementalAlterConfigs,
   type IncrementalAlterConfigsRequest,
 } from "../../protocol/messages/44_incremental_alter_configs.ts";
-import { type AlteredResource, type Verdict, withVerdicts } from "../../server/config_verdicts.ts";
-import { loggersVerdict } from "../../server/loggers.ts";
-import { type Handler, handler } from "../../server/registry.ts";
+import {
+  type AlteredResource,
+  type Verdict,
+  withVerdicts,
+} from "../../server/shared_apis/config_verdicts.ts";
+import { loggersVerdict } from "../../server/shared_apis/loggers.ts";
+import { type Handler, handler } from "../../server/handlers.ts";
 import { type Alter, alterConfigsOf } from "../config_changes.ts";
 import type { ControllerContext } from "../context.ts";
 import { refuse } from "../outcome.ts";

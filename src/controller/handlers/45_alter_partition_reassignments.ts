@@ -12,13 +12,13 @@ import {
   type AlterPartitionReassignmentsRequest,
 } from "../../protocol/messages/45_alter_partition_reassignments.ts";
 import { ClusterRight } from "../../security/acl/rights.ts";
-import { type Handler, handler } from "../../server/registry.ts";
-import type { ClusterView } from "../cluster_view.ts";
+import { type Handler, handler } from "../../server/handlers.ts";
+import type { ClusterView } from "../partitions/cluster_view.ts";
 import type { ControllerContext } from "../context.ts";
-import { assignmentProblem } from "../new_partitions.ts";
+import { assignmentProblem } from "../partitions/new_partitions.ts";
 import { errorOf, isRefusal, type Refusal, refuse } from "../outcome.ts";
-import { partitionChange, type PartitionTarget } from "../partition_change.ts";
-import { cancelReassignment, isReassigning, startReassignment } from "../reassignment.ts";
+import { partitionChange, type PartitionTarget } from "../partitions/partition_change.ts";
+import { cancelReassignment, isReassigning, startReassignment } from "../partitions/reassignment.ts";
 
 type PartitionRequest = AlterPartitionReassignmentsRequest["topics"][number]["partitions"][number];
 

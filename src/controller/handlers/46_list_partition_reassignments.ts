@@ -6,10 +6,10 @@ import {
   type ListPartitionReassignmentsRequest,
 } from "../../protocol/messages/46_list_partition_reassignments.ts";
 import { ClusterRight } from "../../security/acl/rights.ts";
-import { type Handler, handler } from "../../server/registry.ts";
+import { type Handler, handler } from "../../server/handlers.ts";
 import type { ControllerContext } from "../context.ts";
 import { errorOf, isRefusal } from "../outcome.ts";
-import { isReassigning } from "../reassignment.ts";
+import { isReassigning } from "../partitions/reassignment.ts";
 
 export function listPartitionReassignmentsHandler(controller: ControllerContext): Handler {
   return handler(listPartitionReassignments, async (request) => {

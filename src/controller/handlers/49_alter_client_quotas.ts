@@ -3,7 +3,7 @@
  * A refused entity does not affect the others.
  */
 
-import { mapSteps, waitFor } from "../../core/steps.ts";
+import { mapSteps, waitFor } from "../../core/work/steps.ts";
 import { type MetadataImage, quotaKey } from "../../metadata/image.ts";
 import type { MetadataRecordDraft } from "../../metadata/record_codec.ts";
 import { ErrorCode } from "../../protocol/error_codes.ts";
@@ -15,7 +15,7 @@ import { refusalOf } from "../../protocol/refusals.ts";
 import { ClusterRight } from "../../security/acl/rights.ts";
 import { entityProblem, hostsIn, limitProblem } from "../../security/quota/entities.ts";
 import { HostAddresses } from "../../security/quota/host_addresses.ts";
-import { type Handler, handler } from "../../server/registry.ts";
+import { type Handler, handler } from "../../server/handlers.ts";
 import type { ControllerContext, PlanPoint } from "../context.ts";
 import { errorOf, isRefusal, type Refusal, refuse } from "../outcome.ts";
 

@@ -3,7 +3,7 @@
  * the salted password; the stored keys are not enough to log in (RFC 5802).
  */
 
-import { mapSteps, waitFor } from "../../core/steps.ts";
+import { mapSteps, waitFor } from "../../core/work/steps.ts";
 import { type MetadataImage, scramKey } from "../../metadata/image.ts";
 import type { MetadataRecordDraft } from "../../metadata/record_codec.ts";
 import { ErrorCode } from "../../protocol/error_codes.ts";
@@ -17,8 +17,8 @@ import {
   MAX_ITERATIONS,
   MIN_ITERATIONS,
   scramMechanismOfType,
-} from "../../security/sasl/scram_keys.ts";
-import { type Handler, handler } from "../../server/registry.ts";
+} from "../../security/sasl/scram/scram_keys.ts";
+import { type Handler, handler } from "../../server/handlers.ts";
 import type { ControllerContext, PlanPoint } from "../context.ts";
 import { errorOf, isRefusal, type Refusal, refuse } from "../outcome.ts";
 

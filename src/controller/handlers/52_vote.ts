@@ -4,9 +4,9 @@ import type { LeaderEpoch, Offset } from "../../core/ids.ts";
 import { ErrorCode } from "../../protocol/error_codes.ts";
 import { vote } from "../../protocol/messages/52_vote.ts";
 import { ClusterRight } from "../../security/acl/rights.ts";
-import { type Handler, handler } from "../../server/registry.ts";
+import { type Handler, handler } from "../../server/handlers.ts";
 import type { ControllerContext } from "../context.ts";
-import { METADATA_TOPIC } from "../../quorum/metadata_log.ts";
+import { METADATA_TOPIC } from "../../quorum/files/metadata_log.ts";
 import { keyOf, leaderOf, nodeEndpoints, partitionIn } from "../quorum_partition.ts";
 
 export function voteHandler(controller: ControllerContext): Handler {

@@ -3,7 +3,7 @@
 import type { LeaderEpoch, NodeId } from "../../core/ids.ts";
 import { beginQuorumEpoch } from "../../protocol/messages/53_begin_quorum_epoch.ts";
 import { ClusterRight } from "../../security/acl/rights.ts";
-import { type Handler, handler } from "../../server/registry.ts";
+import { type Handler, handler } from "../../server/handlers.ts";
 import type { ControllerContext } from "../context.ts";
 import { epochAnswer, keyOf, partitionIn } from "../quorum_partition.ts";
 

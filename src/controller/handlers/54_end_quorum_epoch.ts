@@ -1,10 +1,10 @@
 /** EndQuorumEpoch (54), versions 0 and 1: a leader resigns and names its preferred successors (KIP-595, KIP-853). */
 
 import type { LeaderEpoch, NodeId } from "../../core/ids.ts";
-import { ZERO_UUID } from "../../core/uuid.ts";
+import { ZERO_UUID } from "../../core/bytes/uuid.ts";
 import { endQuorumEpoch } from "../../protocol/messages/54_end_quorum_epoch.ts";
 import { ClusterRight } from "../../security/acl/rights.ts";
-import { type Handler, handler } from "../../server/registry.ts";
+import { type Handler, handler } from "../../server/handlers.ts";
 import type { ControllerContext } from "../context.ts";
 import { epochAnswer, keyOf, partitionIn } from "../quorum_partition.ts";
 

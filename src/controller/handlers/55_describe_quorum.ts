@@ -5,9 +5,9 @@ import { isRemoved } from "../../metadata/removed_nodes.ts";
 import { describeQuorum, type DescribeQuorumRequest } from "../../protocol/messages/55_describe_quorum.ts";
 import type { ReplicaProgress } from "../../raft/types.ts";
 import { ClusterRight } from "../../security/acl/rights.ts";
-import { type Handler, handler } from "../../server/registry.ts";
+import { type Handler, handler } from "../../server/handlers.ts";
 import type { ControllerContext } from "../context.ts";
-import { METADATA_TOPIC } from "../../quorum/metadata_log.ts";
+import { METADATA_TOPIC } from "../../quorum/files/metadata_log.ts";
 import { onlyPartition } from "../quorum_partition.ts";
 
 export function describeQuorumHandler(controller: ControllerContext): Handler {

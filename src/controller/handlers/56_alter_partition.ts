@@ -5,17 +5,17 @@
  */
 
 import type { NodeId } from "../../core/ids.ts";
-import { changePartition } from "../../metadata/apply_topics.ts";
+import { changePartition } from "../../metadata/replay/apply_topics.ts";
 import type { LeaderRecoveryState, PartitionImage, TopicImage } from "../../metadata/image.ts";
 import { type MetadataRecordDraft, normalizeMetadataRecord } from "../../metadata/record_codec.ts";
 import { ErrorCode } from "../../protocol/error_codes.ts";
 import { alterPartition, type AlterPartitionRequest } from "../../protocol/messages/56_alter_partition.ts";
 import { ClusterRight } from "../../security/acl/rights.ts";
-import { type Handler, handler } from "../../server/registry.ts";
-import type { ClusterView } from "../cluster_view.ts";
+import { type Handler, handler } from "../../server/handlers.ts";
+import type { ClusterView } from "../partitions/cluster_view.ts";
 import type { ControllerContext } from "../context.ts";
 import { isRefusal } from "../outcome.ts";
-import { partitionChange } from "../partition_change.ts";
+import { partitionChange } from "../partitions/partition_change.ts";
 
 type PartitionRequest = AlterPartitionRequest["topics"][number]["partitions"][number];
 

@@ -22,7 +22,7 @@ import type { MetadataRecordDraft } from "../../metadata/record_codec.ts";
 import { ErrorCode } from "../../protocol/error_codes.ts";
 import { updateFeatures, type UpdateFeaturesRequest } from "../../protocol/messages/57_update_features.ts";
 import { ClusterRight } from "../../security/acl/rights.ts";
-import { type Handler, handler } from "../../server/registry.ts";
+import { type Handler, handler } from "../../server/handlers.ts";
 import { eligibilityRecords, ineligibilityRecords } from "../config_changes.ts";
 import type { ControllerContext } from "../context.ts";
 import { upgradeKRaftVersion } from "../upkeep/kraft_upgrade.ts";

@@ -3,9 +3,9 @@
  * apply. The broker itself needs CLUSTER_ACTION, because otherwise anybody could act as another user.
  */
 
-import { ByteReader, ByteWriter } from "../../core/bytes.ts";
+import { ByteReader, ByteWriter } from "../../core/bytes/bytes.ts";
 import { DecodeError } from "../../core/errors.ts";
-import { outcomeOf } from "../../core/steps.ts";
+import { outcomeOf } from "../../core/work/steps.ts";
 import { ErrorCode } from "../../protocol/error_codes.ts";
 import { envelope } from "../../protocol/messages/58_envelope.ts";
 import { forwardedApis } from "../../protocol/messages/forwarded.ts";
@@ -13,22 +13,22 @@ import { errorVisitorOf } from "../../protocol/response_errors.ts";
 import { lengthCheckOf } from "../../protocol/response_length.ts";
 import { ClusterRight } from "../../security/acl/rights.ts";
 import { dispatch, encodeLongResponse, encodeResponse } from "../../server/dispatcher.ts";
-import { ForwardedConnection } from "../../server/forwarded_client.ts";
-import { type Handler, handler, NO_RESPONSE, Registry } from "../../server/registry.ts";
+import { ForwardedConnection } from "../../server/access/forwarded_client.ts";
+import { type Handler, handler, HandlerTable, NO_RESPONSE } from "../../server/handlers.ts";
 import type { ControllerContext } from "../context.ts";
 
 const NOT_ACTIVE = { errorCode: ErrorCode.NOT_CONTROLLER };
 
 /** `handlers` are those of the controller. */
 export function envelopeHandler(controller: ControllerContext, handlers: readonly Handler[]): Handler {
-  const registry = new Registry(handlers.filter(({ api }) => forwardedApis.includes(api)));
+  const apis = new HandlerTable(handlers.filter(({ api }) => forwardedApis.includes(api)));
   return handler(envelope, function* (request, context) {
     const { receivedMs } = context;
     try {
       const connection = new ForwardedConnection(context.connection, request);
       const frame = new ByteReader(request.requestData);
       if (!controller.isActive && !(yield* outcomeOf(controller.isActiveSoon()))) return NOT_ACTIVE;
-      const dispatched = dispatch(registry, frame, { connection, receivedMs, loop: controller.platform });
+      const dispatched = dispatch(apis, frame, { connection, receivedMs, loop: controller.platform });
       const body = yield* outcomeOf(dispatched.result);
       if (body === NO_RESPONSE || saysNotController(dispatched.handler, body)) return NOT_ACTIVE;
       const writer = new ByteWriter(512);

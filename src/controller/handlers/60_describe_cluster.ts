@@ -6,8 +6,8 @@
 import { ErrorCode } from "../../protocol/error_codes.ts";
 import { describeCluster } from "../../protocol/messages/60_describe_cluster.ts";
 import { ClusterRight } from "../../security/acl/rights.ts";
-import { clusterOperations, OPERATIONS_NOT_ASKED } from "../../server/access.ts";
-import { type Handler, handler } from "../../server/registry.ts";
+import { clusterOperations, OPERATIONS_NOT_ASKED } from "../../server/access/access.ts";
+import { type Handler, handler } from "../../server/handlers.ts";
 import type { ControllerContext } from "../context.ts";
 
 const CONTROLLERS = 2;

@@ -6,7 +6,7 @@
  */
 
 import type { NodeId, Uuid } from "../../core/ids.ts";
-import { ZERO_UUID } from "../../core/uuid.ts";
+import { ZERO_UUID } from "../../core/bytes/uuid.ts";
 import type { BrokerImage } from "../../metadata/image.ts";
 import { METADATA_VERSION, MetadataVersion } from "../../metadata/features.ts";
 import { isRemoved, letIn } from "../../metadata/removed_nodes.ts";
@@ -17,9 +17,9 @@ import {
   type BrokerRegistrationRequest,
 } from "../../protocol/messages/62_broker_registration.ts";
 import { ClusterRight } from "../../security/acl/rights.ts";
-import { type ConnectionInfo, type Handler, handler } from "../../server/registry.ts";
+import { type ConnectionInfo, type Handler, handler } from "../../server/handlers.ts";
 import { peerEndpoint } from "../../metadata/machines.ts";
-import { replaceIncarnation } from "../broker_changes.ts";
+import { replaceIncarnation } from "../brokers/broker_changes.ts";
 import { type ControllerContext, NOTHING, type PlanPoint } from "../context.ts";
 import { isRefusal, type Refusal, refuse } from "../outcome.ts";
 

@@ -12,7 +12,7 @@ import type { BrokerImage, PartitionImage } from "../../metadata/image.ts";
 import type { MetadataRecordDraft } from "../../metadata/record_codec.ts";
 import { brokerHeartbeat, type BrokerHeartbeatRequest } from "../../protocol/messages/63_broker_heartbeat.ts";
 import { ClusterRight } from "../../security/acl/rights.ts";
-import { type Handler, handler } from "../../server/registry.ts";
+import { type Handler, handler } from "../../server/handlers.ts";
 import {
   beginControlledShutdown,
   fenceBroker,
@@ -23,7 +23,7 @@ import {
   registrationChange,
   takeDirectoriesOffline,
   unfenceBroker,
-} from "../broker_changes.ts";
+} from "../brokers/broker_changes.ts";
 import type { ControllerContext, PlanPoint } from "../context.ts";
 import { isRefusal } from "../outcome.ts";
 import { changesStoreUse, storeUseChanges } from "../store_use_changes.ts";

@@ -10,8 +10,8 @@ import type { MetadataImage } from "../../metadata/image.ts";
 import { keepOut } from "../../metadata/removed_nodes.ts";
 import { unregisterBroker as api } from "../../protocol/messages/64_unregister_broker.ts";
 import { ClusterRight } from "../../security/acl/rights.ts";
-import { type Handler, handler } from "../../server/registry.ts";
-import { unregisterBroker } from "../broker_changes.ts";
+import { type Handler, handler } from "../../server/handlers.ts";
+import { unregisterBroker } from "../brokers/broker_changes.ts";
 import type { ControllerContext } from "../context.ts";
 import { errorOf, isRefusal, refuse } from "../outcome.ts";
 

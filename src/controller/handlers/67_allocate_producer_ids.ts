@@ -3,7 +3,7 @@
 import { ErrorCode } from "../../protocol/error_codes.ts";
 import { allocateProducerIds } from "../../protocol/messages/67_allocate_producer_ids.ts";
 import { ClusterRight } from "../../security/acl/rights.ts";
-import { type Handler, handler } from "../../server/registry.ts";
+import { type Handler, handler } from "../../server/handlers.ts";
 import type { ControllerContext } from "../context.ts";
 import { isRefusal } from "../outcome.ts";
 

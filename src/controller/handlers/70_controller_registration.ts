@@ -5,7 +5,7 @@ import { letIn } from "../../metadata/removed_nodes.ts";
 import { ErrorCode } from "../../protocol/error_codes.ts";
 import { controllerRegistration } from "../../protocol/messages/70_controller_registration.ts";
 import { ClusterRight } from "../../security/acl/rights.ts";
-import { type Handler, handler } from "../../server/registry.ts";
+import { type Handler, handler } from "../../server/handlers.ts";
 import type { ControllerContext } from "../context.ts";
 import { errorOf, refuse } from "../outcome.ts";
 

@@ -13,12 +13,12 @@ import {
   type AssignReplicasToDirsRequest,
 } from "../../protocol/messages/73_assign_replicas_to_dirs.ts";
 import { ClusterRight } from "../../security/acl/rights.ts";
-import { type Handler, handler } from "../../server/registry.ts";
-import type { ClusterView } from "../cluster_view.ts";
+import { type Handler, handler } from "../../server/handlers.ts";
+import type { ClusterView } from "../partitions/cluster_view.ts";
 import type { ControllerContext, PlanPoint } from "../context.ts";
 import { isDirectoryOnline, LOST_DIRECTORY } from "../../metadata/directories.ts";
 import { isRefusal, refuse } from "../outcome.ts";
-import { partitionChange } from "../partition_change.ts";
+import { partitionChange } from "../partitions/partition_change.ts";
 
 export function assignReplicasToDirsHandler(controller: ControllerContext): Handler {
   return handler(assignReplicasToDirs, async (request) => {

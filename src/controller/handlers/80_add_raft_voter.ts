@@ -5,7 +5,7 @@ import { ErrorCode } from "../../protocol/error_codes.ts";
 import { addRaftVoter } from "../../protocol/messages/80_add_raft_voter.ts";
 import { SUPPORTED_KRAFT_VERSIONS } from "../../raft/types.ts";
 import { ClusterRight } from "../../security/acl/rights.ts";
-import { type Handler, handler } from "../../server/registry.ts";
+import { type Handler, handler } from "../../server/handlers.ts";
 import type { ControllerContext } from "../context.ts";
 import { clusterProblem, keyOf } from "../quorum_partition.ts";
 

@@ -2,7 +2,7 @@
 
 import { removeRaftVoter } from "../../protocol/messages/81_remove_raft_voter.ts";
 import { ClusterRight } from "../../security/acl/rights.ts";
-import { type Handler, handler } from "../../server/registry.ts";
+import { type Handler, handler } from "../../server/handlers.ts";
 import type { ControllerContext } from "../context.ts";
 import { clusterProblem, keyOf } from "../quorum_partition.ts";
 

@@ -3,7 +3,7 @@
 import type { LeaderEpoch } from "../../core/ids.ts";
 import { updateRaftVoter } from "../../protocol/messages/82_update_raft_voter.ts";
 import { ClusterRight } from "../../security/acl/rights.ts";
-import { type Handler, handler } from "../../server/registry.ts";
+import { type Handler, handler } from "../../server/handlers.ts";
 import type { ControllerContext } from "../context.ts";
 import { clusterProblem, keyOf, leaderOf } from "../quorum_partition.ts";
 

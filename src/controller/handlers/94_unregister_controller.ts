@@ -5,7 +5,7 @@ import { MetadataVersion } from "../../metadata/features.ts";
 import { ErrorCode } from "../../protocol/error_codes.ts";
 import { unregisterController } from "../../protocol/messages/94_unregister_controller.ts";
 import { ClusterRight } from "../../security/acl/rights.ts";
-import { type Handler, handler } from "../../server/registry.ts";
+import { type Handler, handler } from "../../server/handlers.ts";
 import type { ControllerContext } from "../context.ts";
 import { errorOf, refuse } from "../outcome.ts";
 

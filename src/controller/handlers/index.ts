@@ -1,7 +1,7 @@
-/** The entries of the registry of the controller listener, without ApiVersions, which the server adds. */
+/** The entries of the handler table of the controller listener, without ApiVersions, which the server adds. */
 
-import type { Handler } from "../../server/registry.ts";
-import { AuditLog } from "../../server/audit_log.ts";
+import type { Handler } from "../../server/handlers.ts";
+import { AuditLog } from "../../server/access/audit_log.ts";
 import type { ControllerContext } from "../context.ts";
 import { fetchHandler } from "./01_fetch.ts";
 import { createTopicsHandler } from "./19_create_topics.ts";

@@ -5,11 +5,11 @@ import type { NodeId } from "../../core/ids.ts";
 import type { BrokerImage, PartitionImage } from "../../metadata/image.ts";
 import type { MetadataRecordDraft } from "../../metadata/record_codec.ts";
 import { machineOf } from "../../metadata/machines.ts";
-import type { ClusterView } from "../cluster_view.ts";
+import type { ClusterView } from "../partitions/cluster_view.ts";
 import { isCordoned } from "../../metadata/directories.ts";
-import type { PartitionLoads } from "../partition_loads.ts";
-import { partitionChange } from "../partition_change.ts";
-import { isReassigning, startReassignment } from "../reassignment.ts";
+import type { PartitionLoads } from "../partitions/partition_loads.ts";
+import { partitionChange } from "../partitions/partition_change.ts";
+import { isReassigning, startReassignment } from "../partitions/reassignment.ts";
 
 /** Whether a broker may get replicas: it is active and has a directory that is not cordoned (KIP-1066). */
 export function mayReceive(view: ClusterView, broker: BrokerImage): boolean {

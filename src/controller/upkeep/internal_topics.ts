@@ -7,7 +7,7 @@
 import { replicaPlaces } from "../../metadata/machines.ts";
 import { PROGRAM_LOGS_TOPIC, PROGRAMS_TOPIC } from "../../protocol/records/stream_programs.ts";
 import { planGrowth } from "../../placement/balance_plan.ts";
-import type { ClusterView } from "../cluster_view.ts";
+import type { ClusterView } from "../partitions/cluster_view.ts";
 import { type ControllerContext, NOTHING, type Plan } from "../context.ts";
 import { balanceInput, mayReceive, moveRecord } from "./balance_view.ts";
 import type { UpkeepTask } from "./task.ts";

@@ -7,10 +7,10 @@
 
 import { directoryOf } from "../../metadata/directories.ts";
 import type { PartitionImage } from "../../metadata/image.ts";
-import type { BrokerHeartbeats } from "../broker_heartbeats.ts";
-import { ClusterView } from "../cluster_view.ts";
+import type { BrokerHeartbeats } from "../brokers/broker_heartbeats.ts";
+import { ClusterView } from "../partitions/cluster_view.ts";
 import type { ControllerContext } from "../context.ts";
-import { partitionChange } from "../partition_change.ts";
+import { partitionChange } from "../partitions/partition_change.ts";
 import type { UpkeepTask } from "./task.ts";
 
 /** Kafka's limit for one run. */

@@ -10,9 +10,9 @@ import type { NodeId } from "../../core/ids.ts";
 import type { MetadataChange } from "../../metadata/change.ts";
 import { brokerConfigs, type MetadataImage, type PartitionImage } from "../../metadata/image.ts";
 import type { MetadataRecordDraft } from "../../metadata/record_codec.ts";
-import { ClusterView } from "../cluster_view.ts";
+import { ClusterView } from "../partitions/cluster_view.ts";
 import { type ControllerContext, NOTHING, type Plan, type PlanPoint } from "../context.ts";
-import { isReassigning } from "../reassignment.ts";
+import { isReassigning } from "../partitions/reassignment.ts";
 import { balanceInput, mayReceive, moveRecord } from "./balance_view.ts";
 import type { UpkeepTask } from "./task.ts";
 

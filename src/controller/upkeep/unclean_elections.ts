@@ -6,9 +6,9 @@
 
 import { UNASSIGNED_DIRECTORY } from "../../metadata/directories.ts";
 import type { TopicImage } from "../../metadata/image.ts";
-import type { ClusterView } from "../cluster_view.ts";
+import type { ClusterView } from "../partitions/cluster_view.ts";
 import type { ControllerContext } from "../context.ts";
-import { partitionChange } from "../partition_change.ts";
+import { partitionChange } from "../partitions/partition_change.ts";
 import type { UpkeepTask } from "./task.ts";
 
 /** Kafka's limit for one run. */

@@ -3,7 +3,7 @@
  * deadline costs a single store; the heap is updated only when the old time comes.
  */
 
-import { Heap } from "../../core/heap.ts";
+import { Heap } from "../../core/collections/heap.ts";
 
 /** Something that is due once, at a time that may move. Armed and disarmed through {@link Deadlines}. */
 export class Deadline<T> {

@@ -1,7 +1,7 @@
 /** ListGroups (KIP-518 states, KIP-848 types) and DescribeGroups (KIP-1043): the groups and their members. */
 
 import { ErrorCode } from "../../protocol/error_codes.ts";
-import { type ClassicGroup, NO_BYTES } from "./classic_group.ts";
+import { type ClassicGroup, NO_BYTES } from "./classic/classic_group.ts";
 import type { GroupShardState } from "./shard_state.ts";
 import type { DescribedGroup, ListedGroup, RequestOf } from "./types.ts";
 

@@ -5,7 +5,7 @@
  */
 
 import type { OffsetCommitValue } from "../../protocol/records/offsets.ts";
-import type { ClassicGroup } from "./classic_group.ts";
+import type { ClassicGroup } from "./classic/classic_group.ts";
 import type { ConsumerGroup } from "./consumer/consumer_group.ts";
 import type { KeptGroup } from "./kept_groups.ts";
 import type { ShareGroup } from "./share/share_group.ts";

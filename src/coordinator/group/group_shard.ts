@@ -41,12 +41,12 @@
  * The bytes in requests, replies and records belong to the shard and must not be changed.
  */
 
-import type { Long } from "../../core/long.ts";
+import type { Long } from "../../core/bytes/long.ts";
 import { assert } from "../../core/assert.ts";
 import { ErrorCode } from "../../protocol/error_codes.ts";
 import type { TopicsImage } from "../../metadata/image.ts";
 import type { ConsumerGroupHeartbeatRequest } from "../../protocol/messages/68_consumer_group_heartbeat.ts";
-import type { GroupTimer } from "./classic_group.ts";
+import type { GroupTimer } from "./classic/classic_group.ts";
 import { stepDescribeConsumerGroups } from "./consumer/describe.ts";
 import { stepConsumerHeartbeat } from "./consumer/heartbeat.ts";
 import { patternsToMatch } from "./consumer/patterns.ts";
@@ -54,14 +54,14 @@ import { onMemberDeadline, RETRY_MS } from "./consumer/removal.ts";
 import type { Deadline } from "./deadlines.ts";
 import type { Group } from "./group.ts";
 import { stepDescribeGroups, stepListGroups } from "./describe.ts";
-import { stepHeartbeat } from "./heartbeat.ts";
+import { stepHeartbeat } from "./classic/heartbeat.ts";
 import { type InFlightAppend, notify } from "./in_flight.ts";
-import { stepJoinGroup } from "./join.ts";
+import { stepJoinGroup } from "./classic/join.ts";
 import { KeptGroup } from "./kept_groups.ts";
-import { stepLeaveGroup } from "./leave.ts";
-import { stepEndTransaction, stepOffsetCommit } from "./offset_commit.ts";
-import { stepDeleteGroups, stepOffsetDelete, stepTopicsDeleted } from "./offset_delete.ts";
-import { stepOffsetFetch } from "./offset_fetch.ts";
+import { stepLeaveGroup } from "./classic/leave.ts";
+import { stepEndTransaction, stepOffsetCommit } from "./offsets/offset_commit.ts";
+import { stepDeleteGroups, stepOffsetDelete, stepTopicsDeleted } from "./offsets/offset_delete.ts";
+import { stepOffsetFetch } from "./offsets/offset_fetch.ts";
 import {
   answerJoin,
   answerSync,
@@ -70,17 +70,17 @@ import {
   onPendingMemberDeadline,
   onSessionDeadline,
   onSyncDeadline,
-} from "./rebalance.ts";
+} from "./classic/rebalance.ts";
 import { refuseGroupRequest } from "./refusal.ts";
 import { applyMarker, applyRecord, finishLoading } from "./replay.ts";
 import type { ShardMarker } from "../shard.ts";
-import type { GroupOffsets } from "./offset_store.ts";
-import { onRetentionDeadline } from "./retention.ts";
+import type { GroupOffsets } from "./offsets/offset_store.ts";
+import { onRetentionDeadline } from "./offsets/retention.ts";
 import { stepDescribeShareGroup } from "./share/describe.ts";
 import { onShareSessionDeadline, stepShareHeartbeat } from "./share/heartbeat.ts";
 import { stepShareState } from "./share/state_changes.ts";
 import { GroupShardState } from "./shard_state.ts";
-import { stepSyncGroup } from "./sync.ts";
+import { stepSyncGroup } from "./classic/sync.ts";
 import { verifyShard } from "./verify.ts";
 import type {
   Effects,

@@ -5,10 +5,10 @@
  */
 
 import { assert } from "../../core/assert.ts";
-import { Deque } from "../../core/deque.ts";
+import { Deque } from "../../core/collections/deque.ts";
 import { ErrorCode } from "../../protocol/error_codes.ts";
 import type { ShardMarker, ShardTransaction } from "../shard.ts";
-import type { ClassicGroup } from "./classic_group.ts";
+import type { ClassicGroup } from "./classic/classic_group.ts";
 import type { GroupRecord } from "./types.ts";
 
 /** Called once with NONE, with the error of the log, with REQUEST_TIMED_OUT, or with NOT_COORDINATOR on unload. */

@@ -1,6 +1,6 @@
 /** Builds the records of `__consumer_offsets` in the versions that Kafka 4.4 writes. */
 
-import type { ClassicGroup } from "./classic_group.ts";
+import type { ClassicGroup } from "./classic/classic_group.ts";
 import type { GroupRecord } from "./types.ts";
 import type { OffsetCommitKey, OffsetCommitValue } from "../../protocol/records/offsets.ts";
 

@@ -1,15 +1,15 @@
 /** The responses of a shard that does not serve: it is still loading, or the partition has another leader. */
 
 import { ErrorCode } from "../../protocol/error_codes.ts";
-import { NO_BYTES } from "./classic_group.ts";
+import { NO_BYTES } from "./classic/classic_group.ts";
 import { describeConsumerError } from "./consumer/describe.ts";
 import { heartbeatError } from "./consumer/heartbeat.ts";
 import { describeError } from "./describe.ts";
-import { leaveError } from "./leave.ts";
-import { commitError } from "./offset_commit.ts";
-import { deleteError } from "./offset_delete.ts";
-import { fetchError } from "./offset_fetch.ts";
-import { joinError } from "./rebalance.ts";
+import { leaveError } from "./classic/leave.ts";
+import { commitError } from "./offsets/offset_commit.ts";
+import { deleteError } from "./offsets/offset_delete.ts";
+import { fetchError } from "./offsets/offset_fetch.ts";
+import { joinError } from "./classic/rebalance.ts";
 import { describeShareError } from "./share/describe.ts";
 import { stateChangeError } from "./share/state_changes.ts";
 import type { GroupRequest, GroupResponse } from "./types.ts";

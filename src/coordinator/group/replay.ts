@@ -1,15 +1,15 @@
 /** Applies records of `__consumer_offsets` to a shard: while it loads, and when its own appends are committed. */
 
-import type { Long } from "../../core/long.ts";
+import type { Long } from "../../core/bytes/long.ts";
 import type { GroupMetadataValue } from "../../protocol/records/offsets.ts";
 import type { ShardMarker } from "../shard.ts";
-import { ClassicGroup, newMember } from "./classic_group.ts";
+import { ClassicGroup, newMember } from "./classic/classic_group.ts";
 import { ConsumerGroup } from "./consumer/consumer_group.ts";
-import type { ConsumerGroupRecord } from "./consumer/record_types.ts";
-import { applyToGroup } from "./consumer/records.ts";
+import type { ConsumerGroupRecord } from "./consumer/records/record_types.ts";
+import { applyToGroup } from "./consumer/records/records.ts";
 import { watchMember } from "./consumer/removal.ts";
 import { applyKept, KeptGroup } from "./kept_groups.ts";
-import { prepareRebalance } from "./rebalance.ts";
+import { prepareRebalance } from "./classic/rebalance.ts";
 import { watchShareMember } from "./share/heartbeat.ts";
 import { isShareRecord, type ShareGroupRecord } from "./share/records.ts";
 import { ShareGroup } from "./share/share_group.ts";

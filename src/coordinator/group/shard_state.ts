@@ -1,15 +1,15 @@
 /** The state of a group shard and the effects of the step that is running. The steps themselves are functions. */
 
 import { assert } from "../../core/assert.ts";
-import { Deque } from "../../core/deque.ts";
+import { Deque } from "../../core/collections/deque.ts";
 import { ErrorCode } from "../../protocol/error_codes.ts";
 import { appendErrorToResponse } from "../append_error.ts";
-import { ClassicGroup, type GroupTimer, type Member } from "./classic_group.ts";
+import { ClassicGroup, type GroupTimer, type Member } from "./classic/classic_group.ts";
 import { Deadline, Deadlines } from "./deadlines.ts";
 import { type Group, type GroupTypes, isOfType } from "./group.ts";
 import { type InFlightAppend, InFlightAppends, type OnSettled } from "./in_flight.ts";
-import { OffsetStore } from "./offset_store.ts";
-import { PendingOffsets } from "./pending_offsets.ts";
+import { OffsetStore } from "./offsets/offset_store.ts";
+import { PendingOffsets } from "./offsets/pending_offsets.ts";
 import type { TopicsImage } from "../../metadata/image.ts";
 import type {
   Append,

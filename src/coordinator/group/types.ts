@@ -20,7 +20,7 @@ import type {
 } from "../../protocol/messages/68_consumer_group_heartbeat.ts";
 import type { ConsumerGroupDescribeResponse } from "../../protocol/messages/69_consumer_group_describe.ts";
 import type { ConsumerGroupState } from "./consumer/consumer_group.ts";
-import type { ConsumerGroupRecord } from "./consumer/record_types.ts";
+import type { ConsumerGroupRecord } from "./consumer/records/record_types.ts";
 import type { KeptRecord } from "./kept_groups.ts";
 import type { ShareGroupRecord } from "./share/records.ts";
 import type { ShareRequest, ShareResponse } from "./share/types.ts";

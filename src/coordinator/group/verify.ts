@@ -1,7 +1,7 @@
 /** Checks that the state of a shard is consistent. For tests and the simulator, because it checks every member. */
 
 import { assert } from "../../core/assert.ts";
-import type { ClassicGroup, Member } from "./classic_group.ts";
+import type { ClassicGroup, Member } from "./classic/classic_group.ts";
 import type { ConsumerGroup } from "./consumer/consumer_group.ts";
 import { isOfType } from "./group.ts";
 import type { GroupShardState } from "./shard_state.ts";

@@ -1,6 +1,6 @@
 /** Order by key: the records that are blocked by an unfinished record with the same key. */
 
-import { Deque } from "../../core/deque.ts";
+import { Deque } from "../../core/collections/deque.ts";
 import { OffsetSet } from "./offset_set.ts";
 
 /** A blocked record. Its delivery count is above 0 only if it was delivered before the order was turned on. */

@@ -1,6 +1,6 @@
 /** The stored ranges of a share partition: sorted, without overlaps, and with equal neighbours joined. */
 
-import { partitionPoint } from "../../core/lists.ts";
+import { partitionPoint } from "../../core/collections/lists.ts";
 import type { StateBatch } from "./types.ts";
 
 export class StateBatches {

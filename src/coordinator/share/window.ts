@@ -3,7 +3,7 @@
  * is blocked by its key; otherwise it is finished and takes no memory.
  */
 
-import { partitionPoint } from "../../core/lists.ts";
+import { partitionPoint } from "../../core/collections/lists.ts";
 import { DelayedRecords } from "./delayed_records.ts";
 import { KeyOrder } from "./key_order.ts";
 import { type Checkpoint, RecordState } from "./types.ts";

@@ -2,7 +2,7 @@
 // deno-lint-ignore-file
 /**
  * The dashboard's files by name, each before those that refer to it.
- * Written by scripts/build_dashboard.ts from src/http/dashboard/client; do not edit.
+ * Written by scripts/generate/dashboard.ts from src/http/dashboard/client; do not edit.
  */
 
 export const bundle: Readonly<Record<string, string>> = {

@@ -7,7 +7,7 @@
 import type { OpenTransaction } from "../../admin/open_transactions.ts";
 import type { RemoteStorageState } from "../../client/admin/cluster.ts";
 import type { QuorumDescription } from "../../client/admin/quorum.ts";
-import type { LiveSnapshot } from "../live.ts";
+import type { LiveSnapshot } from "../live/live.ts";
 
 /** A broker by the newest metadata. */
 export interface BrokerLayout {

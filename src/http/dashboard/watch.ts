@@ -4,7 +4,7 @@
  */
 
 import { messageOf } from "../../core/errors.ts";
-import { encodeUtf8 } from "../../core/utf8.ts";
+import { encodeUtf8 } from "../../core/bytes/utf8.ts";
 import type { ConsoleContext } from "../context.ts";
 import { anybody, type Sender } from "../sender.ts";
 import type { Pulse } from "./picture.ts";

@@ -9,7 +9,7 @@ import type { Logger } from "../../core/logger.ts";
 import type { HttpRequestInfo } from "../../platform/http.ts";
 import type { Clock, Random, Timers } from "../../platform/platform.ts";
 import type { Principal } from "../../security/principal.ts";
-import type { CheckToken } from "../../security/sasl/oauth_bearer.ts";
+import type { CheckToken } from "../../security/sasl/oauth/oauth_bearer.ts";
 import { pathOf } from "../origin/url.ts";
 import { refusal, relativePath, wantsPage } from "./answers.ts";
 import { loginPage } from "./page.ts";

@@ -6,7 +6,7 @@
 
 import type { Clock, Random } from "../../platform/platform.ts";
 import type { Principal } from "../../security/principal.ts";
-import { toBase64 } from "../../security/sasl/scram_messages.ts";
+import { toBase64 } from "../../security/sasl/scram/scram_messages.ts";
 
 const SESSION_MS = 12 * 3_600_000;
 /** More sessions than people: the oldest ends for the next one. */

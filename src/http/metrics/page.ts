@@ -1,8 +1,8 @@
 /** Writes the metrics page from the catalog. */
 
-import { encodeUtf8 } from "../../core/bytes.ts";
-import type { PlainSteps } from "../../core/steps.ts";
-import { collect } from "../collect.ts";
+import { encodeUtf8 } from "../../core/bytes/bytes.ts";
+import type { PlainSteps } from "../../core/work/steps.ts";
+import { collect } from "../live/collect.ts";
 import type { HttpContext } from "../context.ts";
 import * as catalog from "../../metrics/catalog.ts";
 import { PartitionTotals } from "../../metrics/partition_totals.ts";

@@ -1,6 +1,6 @@
 /** /metrics for Prometheus, and /live for charts that move. */
 
-import { runSteps } from "../../core/runner.ts";
+import { runSteps } from "../../core/work/runner.ts";
 import type { App } from "../app.ts";
 import type { HttpContext } from "../context.ts";
 import { jsonTextSteps } from "../json.ts";

@@ -1,6 +1,6 @@
 /** Metadata and rules in bodies. What is not known is left out, and the rest has one order, so that equal ones are equal. */
 
-import { ruleSetOf } from "../../registry/data_contract.ts";
+import { ruleSetOf } from "../../registry/changes/data_contract.ts";
 import type { Metadata, Rule, RuleSet } from "../../registry/records.ts";
 import type { EntityTags } from "../../registry/fence/tag_edits.ts";
 import {

@@ -3,7 +3,7 @@
  * because clients in many languages have come to send that.
  */
 
-import { isFields, plainNumber, WrittenNumber } from "../../core/exact_json.ts";
+import { isFields, plainNumber, WrittenNumber } from "../../core/text/exact_json.ts";
 import { RegistryError } from "../../registry/errors.ts";
 
 export type Fields = Readonly<Record<string, unknown>>;

@@ -2,7 +2,7 @@
 
 import type { App } from "../app.ts";
 import type { HttpContext } from "../context.ts";
-import { BodyReader } from "../rest/body.ts";
+import { BodyReader } from "../rest/body/body.ts";
 import { anybody } from "../sender.ts";
 import { REGISTRY_PATHS } from "./paths.ts";
 import { RegistryServer } from "./server.ts";

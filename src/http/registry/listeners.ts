@@ -3,9 +3,9 @@
 import type { BrokerConfig } from "../../config/broker_config.ts";
 import { UsageError } from "../../core/errors.ts";
 import type { Logger } from "../../core/logger.ts";
-import { isLoopback, parsePeerAddress } from "../../platform/address.ts";
+import { isLoopback, parsePeerAddress } from "../../platform/network/address.ts";
 import type { HttpHandler } from "../../platform/http.ts";
-import type { Address } from "../../platform/network.ts";
+import type { Address } from "../../platform/network/network.ts";
 import { pathOf } from "../origin/url.ts";
 import { isRegistryPath } from "./paths.ts";
 

@@ -1,10 +1,10 @@
 /** A request to the schema registry, read and checked. */
 
-import { isFields } from "../../core/exact_json.ts";
+import { isFields } from "../../core/text/exact_json.ts";
 import { refusals, RegistryError } from "../../registry/errors.ts";
 import type { SchemaReference } from "../../registry/records.ts";
 import type { Registry } from "../../registry/registry.ts";
-import type { SentSchema } from "../../registry/sent.ts";
+import type { SentSchema } from "../../registry/changes/sent.ts";
 import { isValidSubject, parseSubject, subjectText, topicOf } from "../../registry/subjects.ts";
 import type { SchemaType } from "../../schemas/schema.ts";
 import { TopicRight } from "../../security/acl/rights.ts";

@@ -1,7 +1,7 @@
 /** Answers requests to the schema registry like Confluent's, with the same content types and error codes. */
 
 import { messageOf } from "../../core/errors.ts";
-import { runSteps } from "../../core/runner.ts";
+import { runSteps } from "../../core/work/runner.ts";
 import { refusals, RegistryError } from "../../registry/errors.ts";
 import type { Registry } from "../../registry/registry.ts";
 import { parseSubject, subjectText } from "../../registry/subjects.ts";
@@ -9,11 +9,11 @@ import { SchemaError } from "../../schemas/schema.ts";
 import type { HttpContext } from "../context.ts";
 import { pathOf } from "../origin/url.ts";
 import { jsonTextSteps } from "../json.ts";
-import { type BodyReader, contentTypeOf, parseJson } from "../rest/body.ts";
+import { type BodyReader, contentTypeOf, parseJson } from "../rest/body/body.ts";
 import { problemOf } from "../rest/problem.ts";
 import type { Sender } from "../sender.ts";
 import { inContext } from "./context_path.ts";
-import { findRoute, type Match } from "./routes.ts";
+import { findRoute, type Match } from "./routes/routes.ts";
 
 /** The content types that are accepted and returned; the first is the default. */
 const TYPES = [

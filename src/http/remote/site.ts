@@ -3,7 +3,7 @@
 import { Hono } from "hono";
 import { Cluster, type ClusterOptions } from "../../client/cluster.ts";
 import type { BrokerConfig } from "../../config/broker_config.ts";
-import { isFields } from "../../core/exact_json.ts";
+import { isFields } from "../../core/text/exact_json.ts";
 import type { SchemaFinder } from "../../registry/schema_finder.ts";
 import type { App, HttpEnv } from "../app.ts";
 import type { RemoteContext } from "../context.ts";
@@ -14,7 +14,7 @@ import { jsonAnswer } from "../json.ts";
 import type { HttpLoad } from "../load.ts";
 import { pathOf } from "../origin/url.ts";
 import { isRegistryPath } from "../registry/paths.ts";
-import { BodyReader, contentTypeOf, parseJson } from "../rest/body.ts";
+import { BodyReader, contentTypeOf, parseJson } from "../rest/body/body.ts";
 import { registerRest } from "../rest/index.ts";
 import { leaveToGate, Problem } from "../rest/problem.ts";
 import { notFound } from "../rest/serve.ts";

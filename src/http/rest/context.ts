@@ -1,18 +1,18 @@
 /** The resources of the REST routes: clients of the cluster that do not block each other, and the limits. */
 
-import { uuidFromRandom } from "../../core/uuid.ts";
+import { uuidFromRandom } from "../../core/bytes/uuid.ts";
 import { type ClusterOverview, describeOverview } from "../../client/admin/overview.ts";
 import { Cluster } from "../../client/cluster.ts";
-import type { ReadableRecords } from "../../registry/readable_records.ts";
+import type { ReadableRecords } from "../../registry/reading/readable_records.ts";
 import type { ConsoleContext } from "../context.ts";
 import type { Sender } from "../sender.ts";
 import { Problem } from "./problem.ts";
-import { BodyReader } from "./body.ts";
+import { BodyReader } from "./body/body.ts";
 import { Seats } from "./groups/seats.ts";
 import { Limiter } from "./limiter.ts";
-import { Producers } from "./records/producers.ts";
+import { Producers } from "./records/write/producers.ts";
 import { readableRecords, RecordView, type ViewChoice } from "./records/record_view.ts";
-import { TransactionalIds } from "./records/transactional_ids.ts";
+import { TransactionalIds } from "./records/write/transactional_ids.ts";
 
 /** How many requests may follow a topic, wait for records or a rebalance, or ask the controller, at the same time. */
 const MAX_STREAMS = 64;

@@ -6,7 +6,7 @@ import type { ConsoleContext } from "../context.ts";
 import { jsonText } from "../json.ts";
 import { RestContext } from "./context.ts";
 import { openApiOf } from "./openapi.ts";
-import { quickProduce } from "./records/quick_produce.ts";
+import { quickProduce } from "./records/write/quick_produce.ts";
 import { pathOf } from "../origin/url.ts";
 import { matchRoute, routes } from "./routes.ts";
 import { otherMethod, RouteServer } from "./serve.ts";

@@ -3,7 +3,7 @@
 import { OperationError } from "../../admin/operation.ts";
 import { BrokerError, UnreachableError } from "../../client/errors.ts";
 import { DecodeError, UsageError } from "../../core/errors.ts";
-import { NetworkError } from "../../platform/network.ts";
+import { NetworkError } from "../../platform/network/network.ts";
 import { jsonText } from "../json.ts";
 import { ErrorCode, errorInfo, type ErrorName } from "../../protocol/error_codes.ts";
 import type { problemSchema } from "./problem_schema.ts";

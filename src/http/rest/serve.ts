@@ -1,12 +1,12 @@
 /** Answers a request with a route: validates the input, calls the handler, and converts errors to problems. */
 
 import { messageOf } from "../../core/errors.ts";
-import { addTo } from "../../core/lists.ts";
-import { inOneTurn, type Loop, runSteps } from "../../core/runner.ts";
+import { addTo } from "../../core/collections/lists.ts";
+import { inOneTurn, type Loop, runSteps } from "../../core/work/runner.ts";
 import { pathOf } from "../origin/url.ts";
 import { jsonPieceSteps } from "../json.ts";
 import type { HttpLoad } from "../load.ts";
-import { contentTypeOf, parseJson } from "./body.ts";
+import { contentTypeOf, parseJson } from "./body/body.ts";
 import { anybody, type Sender } from "../sender.ts";
 import { MAX_BODY_BYTES } from "./context.ts";
 import type { RestContext } from "./context.ts";

@@ -9,7 +9,7 @@ import {
   verifyBatch,
 } from "../../records/batch.ts";
 import type { PartitionLog } from "../partition_log.ts";
-import type { Segment } from "../segment.ts";
+import type { Segment } from "../segments/segment.ts";
 
 /**
  * How to use it:

@@ -8,17 +8,17 @@
  * Otherwise recovery and verification would take removed records for lost ones.
  */
 
-import type { ByteQuota } from "../../core/byte_quota.ts";
+import type { ByteQuota } from "../../core/work/byte_quota.ts";
 import { DecodeError } from "../../core/errors.ts";
-import { runSteps, Stopped } from "../../core/runner.ts";
-import { outcomeOf, type Steps, waitFor } from "../../core/steps.ts";
+import { runSteps, Stopped } from "../../core/work/runner.ts";
+import { outcomeOf, type Steps, waitFor } from "../../core/work/steps.ts";
 import type { BatchView } from "../../records/batch.ts";
 import { payloadOf } from "../../records/payload.ts";
 import { RecordCursor } from "../../records/record.ts";
-import { CLEANED_SUFFIX, LOG_SUFFIX } from "../file_names.ts";
+import { CLEANED_SUFFIX, LOG_SUFFIX } from "../files/file_names.ts";
 import { shrinkGradually } from "../retention/gradual_removal.ts";
 import type { PartitionLog } from "../partition_log.ts";
-import { Segment } from "../segment.ts";
+import { Segment } from "../segments/segment.ts";
 import { BatchReader } from "./batch_reader.ts";
 import { type CompactionPlan, groupSegments } from "./compaction_plan.ts";
 import { KeyHash } from "./key_hash.ts";

@@ -4,12 +4,12 @@
  */
 
 import type { LogConfig } from "../log_config.ts";
-import { MAX_RELATIVE_OFFSET } from "../offset_index.ts";
+import { MAX_RELATIVE_OFFSET } from "../segments/offset_index.ts";
 import type { PartitionLog } from "../partition_log.ts";
 import { newestMs } from "../retention/retention.ts";
-import { firstTimestampOf } from "../roll_policy.ts";
-import type { Segment } from "../segment.ts";
-import { TIME_INDEX_ENTRY_BYTES } from "../time_index.ts";
+import { firstTimestampOf } from "../append/roll_policy.ts";
+import type { Segment } from "../segments/segment.ts";
+import { TIME_INDEX_ENTRY_BYTES } from "../segments/time_index.ts";
 
 export interface CompactionPlan {
   /** Everything below was compacted before. */

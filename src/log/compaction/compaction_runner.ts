@@ -1,13 +1,13 @@
 /** Compacts the logs of a node: those with the largest part that is dirty first, and one at a time. */
 
-import { ByteQuota } from "../../core/byte_quota.ts";
-import { runSteps } from "../../core/runner.ts";
-import { type Steps, waitFor } from "../../core/steps.ts";
+import { ByteQuota } from "../../core/work/byte_quota.ts";
+import { runSteps } from "../../core/work/runner.ts";
+import { type Steps, waitFor } from "../../core/work/steps.ts";
 import { DiskError } from "../../platform/disk.ts";
 import type { LogContext } from "../log_context.ts";
 import type { LogDirectory } from "../log_directory.ts";
 import type { PartitionLog } from "../partition_log.ts";
-import { isAboutRemoved } from "../segment.ts";
+import { isAboutRemoved } from "../segments/segment.ts";
 import { type CompactionResult, compactLog } from "./compaction.ts";
 import { type CompactionPlan, dirtyRatio, isDue, planCompaction } from "./compaction_plan.ts";
 import { COMPACTION } from "./retained_batch.ts";

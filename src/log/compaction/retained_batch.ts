@@ -1,8 +1,8 @@
 /** Which records of a batch compaction keeps (KIP-534 for tombstones and markers), and the batch that holds them. */
 
 import { DecodeError } from "../../core/errors.ts";
-import type { Long } from "../../core/long.ts";
-import type { Loop } from "../../core/runner.ts";
+import type { Long } from "../../core/bytes/long.ts";
+import type { Loop } from "../../core/work/runner.ts";
 import {
   BATCH_HEADER_BYTES,
   BATCH_LENGTH_AT,

@@ -4,7 +4,7 @@
  * and it gets its name. What a crash leaves is finished when the log is opened: `.cleaned` is dropped, `.swap` wins.
  */
 
-import type { Steps } from "../../core/steps.ts";
+import type { Steps } from "../../core/work/steps.ts";
 import { DiskError } from "../../platform/disk.ts";
 import {
   CLEANED_SUFFIX,
@@ -14,11 +14,11 @@ import {
   offsetPath,
   SEGMENT_FILE_SUFFIXES,
   SWAP_SUFFIX,
-} from "../file_names.ts";
+} from "../files/file_names.ts";
 import type { LogContext } from "../log_context.ts";
 import type { PartitionLog } from "../partition_log.ts";
 import { removeSnapshots } from "../recovery/producer_replay.ts";
-import { Segment } from "../segment.ts";
+import { Segment } from "../segments/segment.ts";
 import { scanBatches } from "../recovery/segment_scan.ts";
 
 /**

@@ -4,11 +4,11 @@
  */
 
 import { assert } from "../../core/assert.ts";
-import type { ByteQuota } from "../../core/byte_quota.ts";
-import { type Steps, waitFor } from "../../core/steps.ts";
+import type { ByteQuota } from "../../core/work/byte_quota.ts";
+import { type Steps, waitFor } from "../../core/work/steps.ts";
 import type { BatchView } from "../../records/batch.ts";
-import type { Segment } from "../segment.ts";
-import type { TxnIndex } from "../txn_index.ts";
+import type { Segment } from "../segments/segment.ts";
+import type { TxnIndex } from "../segments/txn_index.ts";
 
 /** More unsynced data would delay the syncs of other logs, and later their writes. */
 const UNSYNCED_BYTES = 8 * 1024 * 1024;

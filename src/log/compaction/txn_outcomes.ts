@@ -4,10 +4,10 @@
  * so that the transaction could end differently, does not count either.
  */
 
-import { addTo, partitionPoint } from "../../core/lists.ts";
-import type { ByteQuota } from "../../core/byte_quota.ts";
-import type { Long } from "../../core/long.ts";
-import { type Steps, waitFor } from "../../core/steps.ts";
+import { addTo, partitionPoint } from "../../core/collections/lists.ts";
+import type { ByteQuota } from "../../core/work/byte_quota.ts";
+import type { Long } from "../../core/bytes/long.ts";
+import { type Steps, waitFor } from "../../core/work/steps.ts";
 import type { BatchView } from "../../records/batch.ts";
 import type { PartitionLog } from "../partition_log.ts";
 import { endTxnMarkerOf } from "../producers/producer_state.ts";

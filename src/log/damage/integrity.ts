@@ -1,6 +1,6 @@
 /** The damage of a log, as ranges of offsets, and whether its end is where it should be. Pure state. */
 
-import type { EpochEntry } from "../leader_epoch_cache.ts";
+import type { EpochEntry } from "../files/leader_epoch_cache.ts";
 
 /** The offsets from `from` up to, but not including, `to`. */
 export interface OffsetRange {

@@ -10,13 +10,13 @@
  */
 
 import { DecodeError } from "../../core/errors.ts";
-import { SharedRuns } from "../../core/shared_runs.ts";
+import { SharedRuns } from "../../core/work/shared_runs.ts";
 import { DiskError } from "../../platform/disk.ts";
-import { checkpointNumber, decodeCheckpoint, encodeCheckpoint } from "../checkpoint_file.ts";
-import { INVENTORY } from "../file_names.ts";
+import { checkpointNumber, decodeCheckpoint, encodeCheckpoint } from "../files/checkpoint_file.ts";
+import { INVENTORY } from "../files/file_names.ts";
 import type { LogParts } from "../log_parts.ts";
 import type { PartitionLog } from "../partition_log.ts";
-import { join } from "../paths.ts";
+import { join } from "../files/paths.ts";
 import { DAMAGE_KINDS, type DamagedRange, type SavedDamage } from "./integrity.ts";
 
 /** The content of an inventory. */

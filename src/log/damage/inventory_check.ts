@@ -1,7 +1,7 @@
 /** Compares the files of a log with its inventory when the log is opened. Reads no records. */
 
-import { DELETED_SUFFIX, LOG_SUFFIX, offsetName, offsetOfName } from "../file_names.ts";
-import type { EpochEntry } from "../leader_epoch_cache.ts";
+import { DELETED_SUFFIX, LOG_SUFFIX, offsetName, offsetOfName } from "../files/file_names.ts";
+import type { EpochEntry } from "../files/leader_epoch_cache.ts";
 import type { DamagedRange } from "./integrity.ts";
 import type { Holdings } from "./inventory.ts";
 

@@ -3,17 +3,17 @@
  * that damage is found while other replicas still have a copy. A file keeps its place over a restart.
  */
 
-import { encodeUtf8 } from "../../core/bytes.ts";
-import { runSteps, Stopped } from "../../core/runner.ts";
-import type { Steps } from "../../core/steps.ts";
+import { encodeUtf8 } from "../../core/bytes/bytes.ts";
+import { runSteps, Stopped } from "../../core/work/runner.ts";
+import type { Steps } from "../../core/work/steps.ts";
 import { DiskError } from "../../platform/disk.ts";
-import { readIfPresent } from "../checkpoint_file.ts";
-import { LOG_SUFFIX, SCRUB_POSITION } from "../file_names.ts";
+import { readIfPresent } from "../files/checkpoint_file.ts";
+import { LOG_SUFFIX, SCRUB_POSITION } from "../files/file_names.ts";
 import type { LogContext } from "../log_context.ts";
 import type { LogDirectory } from "../log_directory.ts";
 import type { PartitionLog } from "../partition_log.ts";
-import { baseName, join } from "../paths.ts";
-import { isAboutRemoved, type Segment } from "../segment.ts";
+import { baseName, join } from "../files/paths.ts";
+import { isAboutRemoved, type Segment } from "../segments/segment.ts";
 import { checkSegment, firstDamage, type SegmentFindings } from "./segment_check.ts";
 
 /** The lowest speed within a segment, in bytes a millisecond, so that no file stays open for long. */

@@ -1,10 +1,10 @@
 /** Reads a whole segment, verifies every batch, and tells where it is damaged. Changes nothing. */
 
-import type { Steps } from "../../core/steps.ts";
-import { firstOffsetOf, MisplacedBatches } from "../batch_order.ts";
+import type { Steps } from "../../core/work/steps.ts";
+import { firstOffsetOf, MisplacedBatches } from "../segments/batch_order.ts";
 import type { PartitionLog } from "../partition_log.ts";
 import { scanBatches } from "../recovery/segment_scan.ts";
-import type { Segment } from "../segment.ts";
+import type { Segment } from "../segments/segment.ts";
 import { type OffsetRange, rangeText } from "./integrity.ts";
 import { isPlaceholder } from "./placeholder.ts";
 

@@ -4,16 +4,16 @@
  * durable. The damaged bytes are kept in a `.cut` file.
  */
 
-import { runSteps, Stopped } from "../../core/runner.ts";
-import { type Steps, waitFor } from "../../core/steps.ts";
+import { runSteps, Stopped } from "../../core/work/runner.ts";
+import { type Steps, waitFor } from "../../core/work/steps.ts";
 import { BATCH_HEADER_BYTES, batches, BatchView, setPartitionLeaderEpoch } from "../../records/batch.ts";
 import { swapSegments } from "../compaction/segment_swap.ts";
-import { CLEANED_SUFFIX } from "../file_names.ts";
-import { MAX_RELATIVE_OFFSET } from "../offset_index.ts";
+import { CLEANED_SUFFIX } from "../files/file_names.ts";
+import { MAX_RELATIVE_OFFSET } from "../segments/offset_index.ts";
 import type { PartitionLog } from "../partition_log.ts";
 import { CutRecords } from "../recovery/cut_records.ts";
 import { rebuildIndexes } from "../recovery/segment_rebuild.ts";
-import { Segment } from "../segment.ts";
+import { Segment } from "../segments/segment.ts";
 import { type OffsetRange, overlaps, rangeText } from "./integrity.ts";
 import { placeholderFor } from "./placeholder.ts";
 import { checkSegment, type Gap, type OddEpoch, WRONG_OFFSET } from "./segment_check.ts";

@@ -3,15 +3,15 @@
  * while batches were missing. No snapshot is written during that time, so the existing ones are right.
  */
 
-import type { Steps } from "../../core/steps.ts";
-import { LEADER_EPOCH_CHECKPOINT } from "../file_names.ts";
+import type { Steps } from "../../core/work/steps.ts";
+import { LEADER_EPOCH_CHECKPOINT } from "../files/file_names.ts";
 import type { LogParts } from "../log_parts.ts";
 import type { PartitionLog } from "../partition_log.ts";
-import { join } from "../paths.ts";
+import { join } from "../files/paths.ts";
 import { ProducerState } from "../producers/producer_state.ts";
 import { rebuildProducers, snapshotsIn } from "../recovery/producer_replay.ts";
-import type { Segment } from "../segment.ts";
-import { TxnIndex } from "../txn_index.ts";
+import type { Segment } from "../segments/segment.ts";
+import { TxnIndex } from "../segments/txn_index.ts";
 
 /** Nothing may be appended meanwhile. Throws DiskError. */
 export function* rebuildState(log: PartitionLog, { producers, epochs, state }: LogParts): Steps<void> {

@@ -19,8 +19,8 @@ import {
   TIME_INDEX_SUFFIX,
   type TopicPartition,
   TXN_INDEX_SUFFIX,
-} from "../file_names.ts";
-import { baseName, parentOf } from "../paths.ts";
+} from "../files/file_names.ts";
+import { baseName, parentOf } from "../files/paths.ts";
 
 /** The records of Kafka's format step, in the form of a metadata snapshot. */
 export const BOOTSTRAP_SNAPSHOT = "bootstrap.checkpoint";

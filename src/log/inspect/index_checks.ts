@@ -1,6 +1,6 @@
 /** Compares the indexes of a segment with its batches as these go by, in the order of both. */
 
-import type { Long } from "../../core/long.ts";
+import type { Long } from "../../core/bytes/long.ts";
 import type { BatchView } from "../../records/batch.ts";
 import type { OffsetIndexEntry, TimeIndexEntry, TxnIndexEntry } from "./index_entries.ts";
 

@@ -1,9 +1,9 @@
 /** The entries of index files, also of those that a broker has not closed or that are damaged. */
 
-import type { Long } from "../../core/long.ts";
-import { ByteReader } from "../../core/bytes.ts";
-import { OFFSET_INDEX_ENTRY_BYTES } from "../offset_index.ts";
-import { TIME_INDEX_ENTRY_BYTES } from "../time_index.ts";
+import type { Long } from "../../core/bytes/long.ts";
+import { ByteReader } from "../../core/bytes/bytes.ts";
+import { OFFSET_INDEX_ENTRY_BYTES } from "../segments/offset_index.ts";
+import { TIME_INDEX_ENTRY_BYTES } from "../segments/time_index.ts";
 import type { Damage } from "./segment_reader.ts";
 
 /** The size of an entry of a transaction index. */

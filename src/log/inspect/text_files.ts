@@ -1,9 +1,9 @@
 /** The small files of text in a data directory, each as names and values. */
 
-import { decodeUtf8 } from "../../core/bytes.ts";
+import { decodeUtf8 } from "../../core/bytes/bytes.ts";
 import { DecodeError } from "../../core/errors.ts";
-import { checkpointNumber, decodeCheckpoint } from "../checkpoint_file.ts";
-import { decodePartitionMetadata } from "../partition_metadata.ts";
+import { checkpointNumber, decodeCheckpoint } from "../files/checkpoint_file.ts";
+import { decodePartitionMetadata } from "../files/partition_metadata.ts";
 import type { FileKind } from "./file_kind.ts";
 
 /** One entry of a text file. */

@@ -1,8 +1,8 @@
 /** Verifies a data directory of Sluice or Apache Kafka, or one partition's directory in it. It only reads. */
 
 import type { DirectoryEntry, Disk } from "../../platform/disk.ts";
-import { type OffsetsByPartition, readOffsetCheckpoint } from "../checkpoint_file.ts";
-import { isMarked, partitionIn } from "../directory_entries.ts";
+import { type OffsetsByPartition, readOffsetCheckpoint } from "../files/checkpoint_file.ts";
+import { isMarked, partitionIn } from "../files/directory_entries.ts";
 import {
   CLEAN_SHUTDOWN_MARKER,
   CLEANER_CHECKPOINT,
@@ -13,8 +13,8 @@ import {
   offsetOfName,
   RECOVERY_POINT_CHECKPOINT,
   STRAY_DIRECTORY_SUFFIX,
-} from "../file_names.ts";
-import { baseName, join, parentOf } from "../paths.ts";
+} from "../files/file_names.ts";
+import { baseName, join, parentOf } from "../files/paths.ts";
 import { BOOTSTRAP_SNAPSHOT, knownFile } from "./file_kind.ts";
 import type { VerifyReport } from "./finding.ts";
 import { reportConfirmed } from "./live_findings.ts";

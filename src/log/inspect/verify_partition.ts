@@ -15,9 +15,9 @@ import {
   LOG_SUFFIX,
   offsetOfName,
   offsetPath,
-} from "../file_names.ts";
-import type { EpochEntry } from "../leader_epoch_cache.ts";
-import { join } from "../paths.ts";
+} from "../files/file_names.ts";
+import type { EpochEntry } from "../files/leader_epoch_cache.ts";
+import { join } from "../files/paths.ts";
 import { decodeProducerSnapshot } from "../producers/producer_snapshot.ts";
 import { knownFile } from "./file_kind.ts";
 import type { VerifyReport } from "./finding.ts";

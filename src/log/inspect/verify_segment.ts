@@ -10,9 +10,9 @@ import {
   offsetPath,
   TIME_INDEX_SUFFIX,
   TXN_INDEX_SUFFIX,
-} from "../file_names.ts";
-import type { EpochEntry } from "../leader_epoch_cache.ts";
-import { type BatchOffsets, firstOffsetOf, isMisplaced, MisplacedBatches } from "../batch_order.ts";
+} from "../files/file_names.ts";
+import type { EpochEntry } from "../files/leader_epoch_cache.ts";
+import { type BatchOffsets, firstOffsetOf, isMisplaced, MisplacedBatches } from "../segments/batch_order.ts";
 import type { VerifyReport } from "./finding.ts";
 import {
   checkOffsetIndex,
@@ -28,8 +28,8 @@ import {
   TXN_INDEX_ENTRY_BYTES,
   txnIndexEntries,
 } from "./index_entries.ts";
-import { MAX_RELATIVE_OFFSET, OFFSET_INDEX_ENTRY_BYTES } from "../offset_index.ts";
-import { TIME_INDEX_ENTRY_BYTES } from "../time_index.ts";
+import { MAX_RELATIVE_OFFSET, OFFSET_INDEX_ENTRY_BYTES } from "../segments/offset_index.ts";
+import { TIME_INDEX_ENTRY_BYTES } from "../segments/time_index.ts";
 import type { SegmentFiles } from "./segment_files.ts";
 import { type Damage, SegmentReader } from "./segment_reader.ts";
 

@@ -1,19 +1,19 @@
 /** The logs of the last process in the data directories, by partition. None is open yet. */
 
-import { type Steps, waitFor } from "../../core/steps.ts";
+import { type Steps, waitFor } from "../../core/work/steps.ts";
 import type { DirectoryLock, Disk } from "../../platform/disk.ts";
-import { isMarked, namesMarkedAs, partitionIn } from "../directory_entries.ts";
+import { isMarked, namesMarkedAs, partitionIn } from "../files/directory_entries.ts";
 import {
   DELETE_DIRECTORY_SUFFIX,
   LOG_SUFFIX,
   offsetOfName,
   partitionDirectoryName,
   type TopicPartition,
-} from "../file_names.ts";
+} from "../files/file_names.ts";
 import type { LogContext } from "../log_context.ts";
 import type { LogDirectory, SavedOffsets } from "../log_directory.ts";
 import { partitionOfFuture } from "../moves/future_logs.ts";
-import { join, parentOf } from "../paths.ts";
+import { join, parentOf } from "../files/paths.ts";
 
 /** How the last process ended: with closed logs, killed, or with the operating system. */
 export type LastEnd = "closed" | "killed" | "unknown";

@@ -3,15 +3,15 @@
  * the very end of a move, and maybe a copy that was on its way to another data directory.
  */
 
-import type { Steps } from "../../core/steps.ts";
+import type { Steps } from "../../core/work/steps.ts";
 import { DiskError } from "../../platform/disk.ts";
-import { MOVED_MARKER, PARTITION_METADATA } from "../file_names.ts";
+import { MOVED_MARKER, PARTITION_METADATA } from "../files/file_names.ts";
 import type { LogConfig } from "../log_config.ts";
 import type { LogContext } from "../log_context.ts";
-import { LogDisk } from "../log_disk.ts";
+import { LogDisk } from "../files/log_disk.ts";
 import type { FutureLogs } from "../moves/future_logs.ts";
 import type { PartitionLog } from "../partition_log.ts";
-import { join } from "../paths.ts";
+import { join } from "../files/paths.ts";
 import { loadLog, type OpenLogOptions } from "../recovery/log_loader.ts";
 import type { FoundLog, FoundPartition } from "./found_logs.ts";
 import type { OpenLogs } from "./open_logs.ts";

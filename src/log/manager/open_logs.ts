@@ -3,10 +3,10 @@
  * its directory is marked as deleted or stray, which frees its name at once.
  */
 
-import { runSteps } from "../../core/runner.ts";
-import { mapInGroups } from "../../core/steps.ts";
+import { runSteps } from "../../core/work/runner.ts";
+import { mapInGroups } from "../../core/work/steps.ts";
 import { DiskError } from "../../platform/disk.ts";
-import { type DirectoryMark, markedName, uniqueId } from "../directory_entries.ts";
+import { type DirectoryMark, markedName, uniqueId } from "../files/directory_entries.ts";
 import {
   DELETE_DIRECTORY_SUFFIX,
   LOG_SUFFIX,
@@ -14,12 +14,12 @@ import {
   parsePartitionDirectoryName,
   STRAY_DIRECTORY_SUFFIX,
   type TopicPartition,
-} from "../file_names.ts";
+} from "../files/file_names.ts";
 import type { LogContext } from "../log_context.ts";
 import type { LogDirectory } from "../log_directory.ts";
-import type { LogDisk } from "../log_disk.ts";
+import type { LogDisk } from "../files/log_disk.ts";
 import type { PartitionLog } from "../partition_log.ts";
-import { join } from "../paths.ts";
+import { join } from "../files/paths.ts";
 import { openLog } from "../recovery/log_loader.ts";
 import { removeDirectoryGradually } from "../retention/gradual_removal.ts";
 import type { FoundLog } from "./found_logs.ts";

@@ -1,7 +1,7 @@
 /** Closes the logs of a node so that the next start has nothing to recover. */
 
 import { DiskError } from "../../platform/disk.ts";
-import { within } from "../../platform/within.ts";
+import { within } from "../../platform/time/within.ts";
 import type { LogContext } from "../log_context.ts";
 import type { LogDirectory } from "../log_directory.ts";
 import type { PartitionLog } from "../partition_log.ts";

@@ -4,8 +4,8 @@
  * point on, which may take long: those are left to {@link UncheckedLogs} where that is wanted.
  */
 
-import { runSteps } from "../../core/runner.ts";
-import type { Steps } from "../../core/steps.ts";
+import { runSteps } from "../../core/work/runner.ts";
+import type { Steps } from "../../core/work/steps.ts";
 import type { DirectoryLock } from "../../platform/disk.ts";
 import type { LogContext } from "../log_context.ts";
 import type { LogDirectory } from "../log_directory.ts";

@@ -3,13 +3,13 @@
  * take long, so it happens while other logs are in use. Requested logs go first, then urgent ones, then short ones.
  */
 
-import { runSteps, Stopped } from "../../core/runner.ts";
-import { mapSteps } from "../../core/steps.ts";
+import { runSteps, Stopped } from "../../core/work/runner.ts";
+import { mapSteps } from "../../core/work/steps.ts";
 import { DiskError } from "../../platform/disk.ts";
-import type { TopicPartition } from "../file_names.ts";
+import type { TopicPartition } from "../files/file_names.ts";
 import type { LogContext } from "../log_context.ts";
 import type { FutureLogs } from "../moves/future_logs.ts";
-import { join } from "../paths.ts";
+import { join } from "../files/paths.ts";
 import { bytesToCheck, type FoundPartition } from "./found_logs.ts";
 import type { LogOpener } from "./log_opener.ts";
 import type { OpenLogs } from "./open_logs.ts";

@@ -1,7 +1,7 @@
 /** Regular work on all logs of a node: flushes, rolls, checkpoints, and the expiry of producers. */
 
-import { runSteps } from "../../core/runner.ts";
-import type { PlainSteps } from "../../core/steps.ts";
+import { runSteps } from "../../core/work/runner.ts";
+import type { PlainSteps } from "../../core/work/steps.ts";
 import type { Clock } from "../../platform/platform.ts";
 import type { LogContext } from "../log_context.ts";
 import type { CheckpointKind, LogDirectory } from "../log_directory.ts";

@@ -6,19 +6,19 @@
 
 import { DiskError } from "../../platform/disk.ts";
 import { cutOffset } from "../divergence.ts";
-import { isMarked, uniqueId } from "../directory_entries.ts";
+import { isMarked, uniqueId } from "../files/directory_entries.ts";
 import {
   FUTURE_DIRECTORY_SUFFIX,
   MOVED_MARKER,
   parsePartitionDirectoryName,
   type TopicPartition,
-} from "../file_names.ts";
+} from "../files/file_names.ts";
 import type { LogContext } from "../log_context.ts";
 import type { LogDirectory } from "../log_directory.ts";
-import { LogDisk } from "../log_disk.ts";
+import { LogDisk } from "../files/log_disk.ts";
 import type { OpenLogs } from "../manager/open_logs.ts";
 import type { PartitionLog } from "../partition_log.ts";
-import { join } from "../paths.ts";
+import { join } from "../files/paths.ts";
 import { createLog } from "../recovery/log_loader.ts";
 
 const LONGEST_NAME = 255;

@@ -1,6 +1,6 @@
 /** The state of one idempotent producer in a log (KIP-98): its epoch and its last batches. */
 
-import type { Long } from "../../core/long.ts";
+import type { Long } from "../../core/bytes/long.ts";
 import type { BatchView } from "../../records/batch.ts";
 import type { ProducerSnapshotEntry, ProducerSnapshotWriter } from "./producer_snapshot.ts";
 

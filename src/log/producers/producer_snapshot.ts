@@ -3,10 +3,10 @@
  * Kafka's ProducerSnapshot version 1: int16 version, uint32 CRC32C of what follows it, then the producers.
  */
 
-import { ByteReader, ByteWriter } from "../../core/bytes.ts";
-import type { Long } from "../../core/long.ts";
+import { ByteReader, ByteWriter } from "../../core/bytes/bytes.ts";
+import type { Long } from "../../core/bytes/long.ts";
 import { DecodeError } from "../../core/errors.ts";
-import { crc32c } from "../../records/crc32c.ts";
+import { crc32c } from "../../records/checksums/crc32c.ts";
 
 const VERSION = 1;
 const CRC_AT = 2;

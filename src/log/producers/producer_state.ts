@@ -7,7 +7,7 @@
  * answered, because producers could only have reacted to it by risking a duplicate.
  */
 
-import type { Long } from "../../core/long.ts";
+import type { Long } from "../../core/bytes/long.ts";
 import type { BatchView } from "../../records/batch.ts";
 import { readControlKey, readEndTxnMarker } from "../../records/control_record.ts";
 import { RecordCursor } from "../../records/record.ts";

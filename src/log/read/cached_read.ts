@@ -7,7 +7,7 @@ import type { DiskFile } from "../../platform/disk.ts";
 import { BATCH_HEADER_BYTES, BatchView, checkFrame, headerBytes } from "../../records/batch.ts";
 import { FileRecords } from "./file_records.ts";
 import { NO_RECORDS, type ReadOptions, type ReadRecords } from "./log_read.ts";
-import type { OffsetIndex } from "../offset_index.ts";
+import type { OffsetIndex } from "../segments/offset_index.ts";
 import type { PartitionLog } from "../partition_log.ts";
 
 export interface CachedReadOptions extends ReadOptions {

@@ -2,10 +2,10 @@
 
 import { assert } from "../../core/assert.ts";
 import { DiskError, type DiskFile } from "../../platform/disk.ts";
-import type { HeldFile } from "../../platform/held_bytes.ts";
-import { NetworkError } from "../../platform/network.ts";
+import type { HeldFile } from "../../platform/network/held_bytes.ts";
+import { NetworkError } from "../../platform/network/network.ts";
 import type { RecordsSource } from "./log_read.ts";
-import { isAboutRemoved, type Segment } from "../segment.ts";
+import { isAboutRemoved, type Segment } from "../segments/segment.ts";
 
 /** Below this many bytes copying them costs less than sending them from the file. */
 export const SENT_FROM_BYTES = 32 * 1024;

@@ -1,8 +1,8 @@
 /** Finds offsets by timestamp (ListOffsets, KIP-33, KIP-734), exactly: down to the record within its batch. */
 
-import type { Long } from "../../core/long.ts";
-import { type Loop, runSteps } from "../../core/runner.ts";
-import { finish, type PlainSteps, type Steps, waitFor } from "../../core/steps.ts";
+import type { Long } from "../../core/bytes/long.ts";
+import { type Loop, runSteps } from "../../core/work/runner.ts";
+import { finish, type PlainSteps, type Steps, waitFor } from "../../core/work/steps.ts";
 import { DiskError } from "../../platform/disk.ts";
 import { batches, BatchView, NO_TIMESTAMP } from "../../records/batch.ts";
 import { AT_ONCE_BYTES, isTooLarge } from "../../records/compression/codec.ts";
@@ -10,7 +10,7 @@ import { payloadOf } from "../../records/payload.ts";
 import { RecordCursor } from "../../records/record.ts";
 import { NO_RECORDS } from "./log_read.ts";
 import type { PartitionLog } from "../partition_log.ts";
-import { isAboutRemoved, type Segment } from "../segment.ts";
+import { isAboutRemoved, type Segment } from "../segments/segment.ts";
 import { scanBatches } from "../recovery/segment_scan.ts";
 
 /** The name of this work in metrics. */

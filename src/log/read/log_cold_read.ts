@@ -2,7 +2,7 @@
 
 import { DiskError } from "../../platform/disk.ts";
 import { BatchCursor } from "../../records/batch.ts";
-import { LOG_SUFFIX } from "../file_names.ts";
+import { LOG_SUFFIX } from "../files/file_names.ts";
 import {
   BorrowedBytes,
   CORRUPT,
@@ -14,7 +14,7 @@ import {
   STORAGE_ERROR,
 } from "./log_read.ts";
 import type { PartitionLog } from "../partition_log.ts";
-import { isAboutRemoved, type Segment, type SegmentIndexes } from "../segment.ts";
+import { isAboutRemoved, type Segment, type SegmentIndexes } from "../segments/segment.ts";
 import { MISLED, readSegment, SegmentDamage, type SegmentRead } from "./segment_read.ts";
 
 /** Whole batches from the one that holds `fetchOffset` on, or why there are none. */

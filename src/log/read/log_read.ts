@@ -1,8 +1,8 @@
 /** The options and results of reads from a log. */
 
 import { assert } from "../../core/assert.ts";
-import type { BytesSource } from "../../core/bytes.ts";
-import type { HeldMemory } from "../../platform/held_bytes.ts";
+import type { BytesSource } from "../../core/bytes/bytes.ts";
+import type { HeldMemory } from "../../platform/network/held_bytes.ts";
 import { BatchCursor } from "../../records/batch.ts";
 
 export interface ReadOptions {

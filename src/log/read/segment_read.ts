@@ -1,12 +1,12 @@
 /** Reads batches from a segment's file, where they are not in memory. */
 
 import { BatchView, checkFrame, headerBytes, verifyBatch } from "../../records/batch.ts";
-import { firstOffsetOf, isMisplaced, MisplacedBatches } from "../batch_order.ts";
-import type { KnownEpochs } from "../leader_epoch_cache.ts";
+import { firstOffsetOf, isMisplaced, MisplacedBatches } from "../segments/batch_order.ts";
+import type { KnownEpochs } from "../files/leader_epoch_cache.ts";
 import type { ReadOptions } from "./log_read.ts";
-import type { OffsetIndex } from "../offset_index.ts";
+import type { OffsetIndex } from "../segments/offset_index.ts";
 import { type BatchesWanted, endOfSound, offsetAt } from "./sound_batches.ts";
-import type { Segment } from "../segment.ts";
+import type { Segment } from "../segments/segment.ts";
 
 /** How much more is read than asked for, so that the way from the index entry to the offset seldom costs a read. */
 const SLACK_BYTES = 8 * 1024;

@@ -4,8 +4,8 @@
  */
 
 import { BatchView, checkFrame, headerBytes, verifyBatch } from "../../records/batch.ts";
-import { firstOffsetOf, isMisplaced } from "../batch_order.ts";
-import type { KnownEpochs } from "../leader_epoch_cache.ts";
+import { firstOffsetOf, isMisplaced } from "../segments/batch_order.ts";
+import type { KnownEpochs } from "../files/leader_epoch_cache.ts";
 
 /** Where to look for batches in a buffer, and what must be true of them. */
 export interface BatchesWanted {

@@ -4,10 +4,10 @@
  * rather than left to the garbage collector.
  */
 
-import type { HeldFile } from "../../platform/held_bytes.ts";
+import type { HeldFile } from "../../platform/network/held_bytes.ts";
 import { fileToSend, holdRange, recordsCutOff, SENT_FROM_BYTES } from "./file_records.ts";
 import type { ReadOptions, RecordsSource } from "./log_read.ts";
-import type { Segment } from "../segment.ts";
+import type { Segment } from "../segments/segment.ts";
 
 const SMALLEST_CHUNK_BYTES = 4 * 1024;
 const LARGEST_CHUNK_BYTES = 1024 * 1024;

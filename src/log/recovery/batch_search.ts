@@ -1,6 +1,6 @@
 /** Finds the next sound batch behind damage in a segment's file, where lengths cannot be trusted. */
 
-import { type Steps, waitFor } from "../../core/steps.ts";
+import { type Steps, waitFor } from "../../core/work/steps.ts";
 import type { DiskFile } from "../../platform/disk.ts";
 import { BATCH_HEADER_BYTES, BatchView, checkFrame, MAGIC_AT } from "../../records/batch.ts";
 

@@ -6,10 +6,10 @@
  */
 
 import { DiskError } from "../../platform/disk.ts";
-import { CUT_SUFFIX, LOG_SUFFIX, offsetName } from "../file_names.ts";
+import { CUT_SUFFIX, LOG_SUFFIX, offsetName } from "../files/file_names.ts";
 import type { LogContext } from "../log_context.ts";
-import { join } from "../paths.ts";
-import type { Segment } from "../segment.ts";
+import { join } from "../files/paths.ts";
+import type { Segment } from "../segments/segment.ts";
 
 /** The limits of the files that a log keeps. */
 export const MAX_CUT_FILES = 16;

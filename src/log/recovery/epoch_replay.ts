@@ -1,8 +1,8 @@
 /** Learns from the batches of a log which epochs wrote them, where the checkpoint file does not say. */
 
-import type { Steps } from "../../core/steps.ts";
-import { type EpochEntry, LeaderEpochCache } from "../leader_epoch_cache.ts";
-import type { Segment } from "../segment.ts";
+import type { Steps } from "../../core/work/steps.ts";
+import { type EpochEntry, LeaderEpochCache } from "../files/leader_epoch_cache.ts";
+import type { Segment } from "../segments/segment.ts";
 import { scanBatches, skipDamage } from "./segment_scan.ts";
 
 /** Adds the epochs of consecutive batches. No checksum covers them, so it ignores one that both neighbours contradict. */

@@ -1,7 +1,7 @@
 /** The segments in the directory of a log that is being opened, compared with its inventory. */
 
 import { messageOf } from "../../core/errors.ts";
-import { readIfPresent } from "../checkpoint_file.ts";
+import { readIfPresent } from "../files/checkpoint_file.ts";
 import type { Holdings } from "../damage/inventory.ts";
 import { checkInventory, type FoundFiles, type InventoryFindings } from "../damage/inventory_check.ts";
 import {
@@ -14,13 +14,13 @@ import {
   offsetName,
   offsetOfName,
   TXN_INDEX_SUFFIX,
-} from "../file_names.ts";
-import type { EpochEntry } from "../leader_epoch_cache.ts";
+} from "../files/file_names.ts";
+import type { EpochEntry } from "../files/leader_epoch_cache.ts";
 import type { LogContext } from "../log_context.ts";
-import { createSegment } from "../log_segments.ts";
-import { baseName, join } from "../paths.ts";
-import { UNREAD } from "../roll_policy.ts";
-import { Segment } from "../segment.ts";
+import { createSegment } from "../segments/log_segments.ts";
+import { baseName, join } from "../files/paths.ts";
+import { UNREAD } from "../append/roll_policy.ts";
+import { Segment } from "../segments/segment.ts";
 
 /** The facts of the checkpoint files about the start of a log. */
 interface SavedStart {

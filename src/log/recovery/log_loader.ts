@@ -1,8 +1,8 @@
 /** Opens a log: finds its segments, recovers them after an unclean stop, and puts together what describes them. */
 
 import type { Uuid } from "../../core/ids.ts";
-import { runSteps } from "../../core/runner.ts";
-import type { Steps } from "../../core/steps.ts";
+import { runSteps } from "../../core/work/runner.ts";
+import type { Steps } from "../../core/work/steps.ts";
 import { finishSwaps } from "../compaction/segment_swap.ts";
 import { DAMAGE_KINDS, LogIntegrity } from "../damage/integrity.ts";
 import { decodeHoldings, type Holdings } from "../damage/inventory.ts";
@@ -13,16 +13,16 @@ import {
   LOG_SUFFIX,
   OFFSET_INDEX_SUFFIX,
   PARTITION_METADATA,
-} from "../file_names.ts";
-import { LeaderEpochCache } from "../leader_epoch_cache.ts";
+} from "../files/file_names.ts";
+import { LeaderEpochCache } from "../files/leader_epoch_cache.ts";
 import type { LogConfig } from "../log_config.ts";
 import type { LogContext } from "../log_context.ts";
-import { createSegment, isSaved, LogSegments } from "../log_segments.ts";
+import { createSegment, isSaved, LogSegments } from "../segments/log_segments.ts";
 import { PartitionLog } from "../partition_log.ts";
-import { decodePartitionMetadata } from "../partition_metadata.ts";
-import { baseName, join } from "../paths.ts";
+import { decodePartitionMetadata } from "../files/partition_metadata.ts";
+import { baseName, join } from "../files/paths.ts";
 import { ProducerState } from "../producers/producer_state.ts";
-import type { Segment } from "../segment.ts";
+import type { Segment } from "../segments/segment.ts";
 import { completeEpochs } from "./epoch_replay.ts";
 import { FoundSegments } from "./found_segments.ts";
 import { type OnDamage, rebuildProducers, removeSnapshots, snapshotOffsets } from "./producer_replay.ts";

@@ -5,14 +5,14 @@
  */
 
 import { messageOf } from "../../core/errors.ts";
-import type { Steps } from "../../core/steps.ts";
+import type { Steps } from "../../core/work/steps.ts";
 import { verifyBatch } from "../../records/batch.ts";
-import { offsetOfName, offsetPath, SNAPSHOT_SUFFIX } from "../file_names.ts";
+import { offsetOfName, offsetPath, SNAPSHOT_SUFFIX } from "../files/file_names.ts";
 import type { LogContext } from "../log_context.ts";
-import { baseName } from "../paths.ts";
+import { baseName } from "../files/paths.ts";
 import type { ProducerState } from "../producers/producer_state.ts";
-import type { Segment } from "../segment.ts";
-import { TxnIndex } from "../txn_index.ts";
+import type { Segment } from "../segments/segment.ts";
+import { TxnIndex } from "../segments/txn_index.ts";
 import { scanBatches, skipDamage } from "./segment_scan.ts";
 
 /** Told of a damaged batch, with the base offset of its segment. The state is wrong until that is repaired. */

@@ -11,20 +11,20 @@
  */
 
 import { assert } from "../../core/assert.ts";
-import { type Steps, waitFor } from "../../core/steps.ts";
+import { type Steps, waitFor } from "../../core/work/steps.ts";
 import type { DiskFile } from "../../platform/disk.ts";
 import { type BatchView, LOG_OVERHEAD_BYTES, verifyBatch } from "../../records/batch.ts";
-import { firstOffsetOf, MisplacedBatches } from "../batch_order.ts";
-import { DELETED_SUFFIX, OFFSET_INDEX_SUFFIX } from "../file_names.ts";
-import type { LeaderEpochCache } from "../leader_epoch_cache.ts";
+import { firstOffsetOf, MisplacedBatches } from "../segments/batch_order.ts";
+import { DELETED_SUFFIX, OFFSET_INDEX_SUFFIX } from "../files/file_names.ts";
+import type { LeaderEpochCache } from "../files/leader_epoch_cache.ts";
 import type { LogConfig } from "../log_config.ts";
 import type { LogContext } from "../log_context.ts";
-import { baseName } from "../paths.ts";
-import { MAX_RELATIVE_OFFSET } from "../offset_index.ts";
+import { baseName } from "../files/paths.ts";
+import { MAX_RELATIVE_OFFSET } from "../segments/offset_index.ts";
 import { CutRecords } from "./cut_records.ts";
 import { EpochLearner } from "./epoch_replay.ts";
-import type { Segment } from "../segment.ts";
-import { TxnIndex } from "../txn_index.ts";
+import type { Segment } from "../segments/segment.ts";
+import { TxnIndex } from "../segments/txn_index.ts";
 import { resumeSegment } from "./segment_rebuild.ts";
 import { scanBatches, type ScanFault } from "./segment_scan.ts";
 

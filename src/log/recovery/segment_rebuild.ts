@@ -1,7 +1,7 @@
 /** Brings the indexes of a segment in line with its batches. */
 
-import type { Steps } from "../../core/steps.ts";
-import type { Segment } from "../segment.ts";
+import type { Steps } from "../../core/work/steps.ts";
+import type { Segment } from "../segments/segment.ts";
 import { scanBatches, type ScanResult, skipDamage } from "./segment_scan.ts";
 
 /**

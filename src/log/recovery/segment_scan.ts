@@ -3,7 +3,7 @@
  * throws only when the disk fails.
  */
 
-import { type Steps, waitFor } from "../../core/steps.ts";
+import { type Steps, waitFor } from "../../core/work/steps.ts";
 import type { DiskFile } from "../../platform/disk.ts";
 import {
   BATCH_HEADER_BYTES,
@@ -15,10 +15,10 @@ import {
   extendChecksum,
   headerBytes,
 } from "../../records/batch.ts";
-import { firstOffsetOf, isMisplaced } from "../batch_order.ts";
-import { MAX_RELATIVE_OFFSET } from "../offset_index.ts";
+import { firstOffsetOf, isMisplaced } from "../segments/batch_order.ts";
+import { MAX_RELATIVE_OFFSET } from "../segments/offset_index.ts";
 import { findNextBatch } from "./batch_search.ts";
-import type { Segment } from "../segment.ts";
+import type { Segment } from "../segments/segment.ts";
 
 /** How much of a file is held at a time. A batch that is larger is checked piece by piece. */
 const WINDOW_BYTES = 1024 * 1024;

@@ -6,7 +6,7 @@
  */
 
 import type { LogContext } from "../log_context.ts";
-import { join } from "../paths.ts";
+import { join } from "../files/paths.ts";
 
 /**
  * Files are cut at multiples of this size, that of the largest page in Linux's cache. A cut inside a page fills its

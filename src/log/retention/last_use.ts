@@ -1,11 +1,11 @@
 /** Saves facts about a node's clock for its next process. */
 
-import { encodeUtf8, textOf } from "../../core/bytes.ts";
-import { isFields } from "../../core/exact_json.ts";
+import { encodeUtf8, textOf } from "../../core/bytes/bytes.ts";
+import { isFields } from "../../core/text/exact_json.ts";
 import { type Disk, DiskError } from "../../platform/disk.ts";
-import { RETENTION_CLOCK } from "../file_names.ts";
+import { RETENTION_CLOCK } from "../files/file_names.ts";
 import type { LogDirectory } from "../log_directory.ts";
-import { join } from "../paths.ts";
+import { join } from "../files/paths.ts";
 import type { DoubtfulTime, LastUse, RetentionClock } from "./retention_clock.ts";
 
 export function readLastUse(disk: Disk, directories: readonly LogDirectory[]): LastUse {

@@ -4,18 +4,18 @@
  * store, this is the retention of the disk.
  */
 
-import type { Long } from "../../core/long.ts";
-import { runSteps } from "../../core/runner.ts";
-import { type Steps, waitFor } from "../../core/steps.ts";
+import type { Long } from "../../core/bytes/long.ts";
+import { runSteps } from "../../core/work/runner.ts";
+import { type Steps, waitFor } from "../../core/work/steps.ts";
 import { DiskError } from "../../platform/disk.ts";
 import { isReported, overlaps } from "../damage/integrity.ts";
-import { LOG_SUFFIX } from "../file_names.ts";
-import { refuseFailure } from "../log_appender.ts";
+import { LOG_SUFFIX } from "../files/file_names.ts";
+import { refuseFailure } from "../append/log_appender.ts";
 import { largestTimestamp } from "../read/list_offsets.ts";
 import type { PartitionLog } from "../partition_log.ts";
 import { scanBatches } from "../recovery/segment_scan.ts";
-import { firstTimestampOf } from "../roll_policy.ts";
-import { isAboutRemoved, type Segment } from "../segment.ts";
+import { firstTimestampOf } from "../append/roll_policy.ts";
+import { isAboutRemoved, type Segment } from "../segments/segment.ts";
 import type { RetentionClock } from "./retention_clock.ts";
 
 export interface RetentionOptions {

@@ -1,8 +1,8 @@
 /** Applies retention to all logs of a node. */
 
-import { runSteps } from "../../core/runner.ts";
-import type { Steps } from "../../core/steps.ts";
-import { parsePartitionDirectoryName } from "../file_names.ts";
+import { runSteps } from "../../core/work/runner.ts";
+import type { Steps } from "../../core/work/steps.ts";
+import { parsePartitionDirectoryName } from "../files/file_names.ts";
 import { diskShares } from "./disk_share.ts";
 import type { LogContext } from "../log_context.ts";
 import type { LogDirectory } from "../log_directory.ts";

@@ -1,7 +1,7 @@
 /** Authentication and authorization over HTTP, with the same users and ACLs as on listeners. */
 
-import { listenerSetting } from "../../config/listener_settings.ts";
-import { AuditLog } from "../../server/audit_log.ts";
+import { listenerSetting } from "../../config/listeners/listener_settings.ts";
+import { AuditLog } from "../../server/access/audit_log.ts";
 import type { Need } from "../../http/login/needs.ts";
 import type { SentHandler } from "../../http/sender.ts";
 import type { HttpHandler } from "../../platform/http.ts";
@@ -10,9 +10,9 @@ import type { AclMap, Client } from "../../security/acl/authorizer.ts";
 import { ResourceType } from "../../security/acl/names.ts";
 import { ClusterRight, type Right, TopicRight } from "../../security/acl/rights.ts";
 import { ANONYMOUS } from "../../security/principal.ts";
-import { Access, type Asker } from "../../server/access.ts";
+import { Access, type Asker } from "../../server/access/access.ts";
 import type { NodeContext } from "../node_context.ts";
-import { tokenCheck } from "../oauth_tokens.ts";
+import { tokenCheck } from "../login/oauth_tokens.ts";
 
 /** Bearer tokens are checked as at a listener of this name: `listener.name.http.sasl.oauthbearer.*`. */
 const LISTENER = "HTTP";

@@ -4,7 +4,7 @@
  */
 
 import { Histogram } from "../../metrics/histogram.ts";
-import { every } from "../../platform/every.ts";
+import { every } from "../../platform/time/every.ts";
 import type { Clock, Timer, Timers } from "../../platform/platform.ts";
 
 const PERIOD_MS = 250;

@@ -6,9 +6,9 @@
 import { pathOf } from "../../http/origin/url.ts";
 import { Problem, problemOf, problemResponse } from "../../http/rest/problem.ts";
 import type { SentHandler } from "../../http/sender.ts";
-import { formatAddress } from "../../platform/address.ts";
+import { formatAddress } from "../../platform/network/address.ts";
 import type { Http, HttpHandler } from "../../platform/http.ts";
-import type { Address } from "../../platform/network.ts";
+import type { Address } from "../../platform/network/network.ts";
 
 export interface Neighbours {
   readonly key: string;

@@ -5,9 +5,9 @@
 
 import type { Cluster } from "../../client/cluster.ts";
 import { BrokerConfig } from "../../config/broker_config.ts";
-import { lazily } from "../../core/lazily.ts";
+import { lazily } from "../../core/work/lazily.ts";
 import { VERSION } from "../../core/version.ts";
-import { TurnGate } from "../../core/turn_gate.ts";
+import { TurnGate } from "../../core/work/turn_gate.ts";
 import type { HttpContext } from "../../http/context.ts";
 import { OriginCheck } from "../../http/origin/origin_check.ts";
 import { pathOf } from "../../http/origin/url.ts";
@@ -18,9 +18,9 @@ import { jsonAnswer } from "../../http/json.ts";
 import { HttpLoad, limitsOf } from "../../http/load.ts";
 import { loadApp } from "../../http/load_app.ts";
 import { registryListeners, registryOnly } from "../../http/registry/listeners.ts";
-import { formatAddress } from "../../platform/address.ts";
+import { formatAddress } from "../../platform/network/address.ts";
 import type { HttpHandler, HttpServer } from "../../platform/http.ts";
-import type { Address } from "../../platform/network.ts";
+import type { Address } from "../../platform/network/network.ts";
 import type { Timer } from "../../platform/platform.ts";
 import type { NodeContext } from "../node_context.ts";
 import { ConnectionRoom } from "./connection_room.ts";
@@ -237,7 +237,7 @@ export class NodeHttp {
 type NodePart = Omit<HttpContext, "live" | "past">;
 
 async function withLive(context: NodePart, loopDelay: LoopDelay): Promise<HttpContext> {
-  const { LiveRecorder } = await import("../../http/live_recorder.ts");
+  const { LiveRecorder } = await import("../../http/live/live_recorder.ts");
   const { HistoryRecorder } = await import("../../http/dashboard/history/recorder.ts");
   const live = new LiveRecorder({ context, takeMaxLoopDelayMs: () => loopDelay.takeMaxMs() });
   const whole: HttpContext = { ...context, live: () => live.snapshot(), past: () => recorder.past };

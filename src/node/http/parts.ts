@@ -7,9 +7,9 @@ import type { MetadataQuorum } from "../../quorum/metadata_quorum.ts";
 import type { NodeId } from "../../core/ids.ts";
 import type { DemoControl } from "../../http/demo.ts";
 import type { GossipSample } from "../../metrics/samples.ts";
-import type { Address } from "../../platform/network.ts";
+import type { Address } from "../../platform/network/network.ts";
 import type { Process } from "../../platform/process.ts";
-import type { Registry } from "../../server/registry.ts";
+import type { HandlerTable } from "../../server/handlers.ts";
 import type { Server } from "../../server/server.ts";
 
 /** Memory and CPU time of the process; absent in a simulation. */
@@ -19,7 +19,7 @@ export interface ShownBroker {
   readonly broker: Broker;
   readonly server: Server;
   /** The request handlers of its listeners. */
-  readonly registry: Registry;
+  readonly apis: HandlerTable;
 }
 
 /** A node that serves. */

@@ -1,17 +1,17 @@
 /** Turns the options of `connect` into Kafka's client configs, and connects with them as the commands do. */
 
 import type { ConnectOptions } from "./index.d.cts";
-import type { ConnectionOptions } from "../../cli/connect.ts";
+import type { ConnectionOptions } from "../../cli/shared/connection/connect.ts";
 import type { CliContext } from "../../cli/context.ts";
 import type { ClusterOptions } from "../../client/cluster.ts";
 import { messageOf, UsageError } from "../../core/errors.ts";
 import type { Logger } from "../../core/logger.ts";
-import { encodeUtf8 } from "../../core/utf8.ts";
+import { encodeUtf8 } from "../../core/bytes/utf8.ts";
 import { VERSION } from "../../core/version.ts";
-import { visible } from "../../core/visible.ts";
+import { visible } from "../../core/text/visible.ts";
 import { currentPlatform, currentProcess } from "../../platform/adapters/current.ts";
-import { parseAddresses } from "../../platform/address.ts";
-import { msOf } from "../../stream/dsl/windows.ts";
+import { parseAddresses } from "../../platform/network/address.ts";
+import { msOf } from "../../stream/dsl/groups/windows.ts";
 import { ANY, checkOptions, checkValue, FUNCTION, oneOf, type Rule, SIGNAL, TEXT } from "./calls.ts";
 
 const CONNECT_TIMEOUT_MS = 10_000;
@@ -62,7 +62,7 @@ export async function clientAccess(
   const platform = await currentPlatform();
   const { network, login } = flags.set.length === 0
     ? { network: platform.network, login: null }
-    : await (await import("../../cli/access.ts")).accessOf(flags, await commandContext());
+    : await (await import("../../cli/shared/connection/access.ts")).accessOf(flags, await commandContext());
   const cluster = {
     ...platform,
     network,
@@ -96,7 +96,7 @@ async function configsOf({ tls = false, sasl, configs = {} }: ConnectOptions): P
     for (const name of ["username", "password"] as const) {
       checkValue(`connect: sasl: ${name}`, sasl[name], TEXT);
     }
-    const { jaasOfUser } = await import("../../cli/login.ts");
+    const { jaasOfUser } = await import("../../cli/shared/connection/login.ts");
     own.set("sasl.jaas.config", jaasOfUser(sasl.username, sasl.password));
     if (sasl.mechanism !== undefined) own.set("sasl.mechanism", sasl.mechanism);
   }

@@ -3,7 +3,7 @@
 import type { Signal } from "./index.d.cts";
 import { BrokerError, NotServedError, UnreachableError } from "../../client/errors.ts";
 import { DecodeError, messageOf, UsageError } from "../../core/errors.ts";
-import { NetworkError } from "../../platform/network.ts";
+import { NetworkError } from "../../platform/network/network.ts";
 import { ErrorCode, errorInfo } from "../../protocol/error_codes.ts";
 import { checked } from "../../stream/dsl/options.ts";
 

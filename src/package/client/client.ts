@@ -8,8 +8,8 @@ import { Producer } from "../../client/producer/producer.ts";
 import type { Delivery, Outcome } from "../../client/share/locks.ts";
 import { MAX_PARALLEL, ShareWorker } from "../../client/share/worker.ts";
 import { messageOf, UsageError } from "../../core/errors.ts";
-import { msOf } from "../../stream/dsl/windows.ts";
-import type { Serdes } from "../../stream/serde.ts";
+import { msOf } from "../../stream/dsl/groups/windows.ts";
+import type { Serdes } from "../../stream/serdes/serde.ts";
 import { type ClientAccess, clientAccess } from "./access.ts";
 import { adminOf } from "./admin.ts";
 import {

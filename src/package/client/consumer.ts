@@ -7,11 +7,11 @@ import type { FetchedRecords } from "../../client/consumer/fetched.ts";
 import type { FetcherOptions } from "../../client/consumer/options.ts";
 import type { Position } from "../../client/consumer/positions.ts";
 import { TopicsReader } from "../../client/consumer/topics_reader.ts";
-import { GroupConsumer } from "../../client/group/group_consumer.ts";
+import { GroupConsumer } from "../../client/group/member/group_consumer.ts";
 import { keyOf } from "../../client/group/topic_partitions.ts";
 import { UsageError } from "../../core/errors.ts";
-import type { Serdes } from "../../stream/serde.ts";
-import { typeOf } from "../../stream/values.ts";
+import type { Serdes } from "../../stream/serdes/serde.ts";
+import { typeOf } from "../../stream/serdes/values.ts";
 import {
   ANY,
   BOOLEAN,

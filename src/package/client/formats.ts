@@ -7,13 +7,20 @@ import { BrokerError } from "../../client/errors.ts";
 import { keyOf } from "../../client/group/topic_partitions.ts";
 import type { TopicPartition } from "../../client/leaders.ts";
 import { messageOf, UsageError } from "../../core/errors.ts";
-import { lazily } from "../../core/lazily.ts";
-import { textOf } from "../../core/utf8.ts";
+import { lazily } from "../../core/work/lazily.ts";
+import { textOf } from "../../core/bytes/utf8.ts";
 import { ErrorCode } from "../../protocol/error_codes.ts";
 import type { RecordPart } from "../../schemas/wire_format.ts";
-import { type SchemaRegistry, serdeAt } from "../../stream/schemas.ts";
-import { type AnySerde, missingFor, plainSerde, schema, serdeOf, type Serdes } from "../../stream/serde.ts";
-import { textOfBytes } from "../../stream/small_bytes.ts";
+import { type SchemaRegistry, serdeAt } from "../../stream/serdes/schemas.ts";
+import {
+  type AnySerde,
+  missingFor,
+  plainSerde,
+  schema,
+  serdeOf,
+  type Serdes,
+} from "../../stream/serdes/serde.ts";
+import { textOfBytes } from "../../stream/serdes/small_bytes.ts";
 import { type ClientAccess, commandContext } from "./access.ts";
 
 const NO_HEADERS = Object.freeze({});

@@ -7,10 +7,10 @@ import { dueAt } from "../../client/share/due_time.ts";
 import { UsageError } from "../../core/errors.ts";
 import type { Clock } from "../../platform/platform.ts";
 import type { RecordHeader } from "../../records/record.ts";
-import { msOf } from "../../stream/dsl/windows.ts";
-import { type AnySerde, isBytes, type Serdes } from "../../stream/serde.ts";
-import { bytesOfText } from "../../stream/small_bytes.ts";
-import { typeOf } from "../../stream/values.ts";
+import { msOf } from "../../stream/dsl/groups/windows.ts";
+import { type AnySerde, isBytes, type Serdes } from "../../stream/serdes/serde.ts";
+import { bytesOfText } from "../../stream/serdes/small_bytes.ts";
+import { typeOf } from "../../stream/serdes/values.ts";
 import { ANY, checkOptions, checkValue, integer, orAborted, type Rule, SIGNAL, TEXT } from "./calls.ts";
 import type { ClientFormats } from "./formats.ts";
 

@@ -6,23 +6,23 @@ import type { Process } from "../process.ts";
 /** Only the adapter of this runtime is loaded: the others may not even load here. */
 export async function currentPlatform(): Promise<Platform> {
   if ("Deno" in globalThis) {
-    const { denoPlatform } = await import("./deno.ts");
+    const { denoPlatform } = await import("./deno/deno.ts");
     return denoPlatform();
   }
   if ("Bun" in globalThis) {
-    const { bunPlatform } = await import("./bun.ts");
+    const { bunPlatform } = await import("./bun/bun.ts");
     return bunPlatform();
   }
-  const { nodePlatform } = await import("./node.ts");
+  const { nodePlatform } = await import("./node/node.ts");
   return nodePlatform();
 }
 
 /** The same for the process. */
 export async function currentProcess(): Promise<Process> {
   if ("Deno" in globalThis) {
-    const { denoProcess } = await import("./deno_process.ts");
+    const { denoProcess } = await import("./deno/deno_process.ts");
     return denoProcess();
   }
-  const { nodeProcess } = await import("./node_process.ts");
+  const { nodeProcess } = await import("./node/node_process.ts");
   return nodeProcess();
 }

@@ -1,7 +1,7 @@
 /** Calls functions of the C library that the runtimes do not offer, through the foreign functions of Bun and Deno. */
 
 import process from "node:process";
-import { denoOpenLibrary } from "./deno_libc.ts";
+import { denoOpenLibrary } from "./deno/deno_libc.ts";
 
 /** What a function takes and returns, in the names that `bun:ffi` has for C's types. */
 export interface Signature {

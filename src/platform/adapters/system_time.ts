@@ -1,8 +1,8 @@
 /** Clock and timers over the globals that every runtime shares. */
 
-import { Turns } from "../../core/turns.ts";
+import { Turns } from "../../core/work/turns.ts";
 import type { Clock, Timer, Timers } from "../platform.ts";
-import { TurnQueue } from "./turn_queue.ts";
+import { TurnQueue } from "./deno/turn_queue.ts";
 
 /** The longest delay that `setTimeout` takes; a longer one would fire at once. */
 const LONGEST_DELAY_MS = 2 ** 31 - 1;

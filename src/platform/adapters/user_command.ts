@@ -4,7 +4,7 @@ import { spawn } from "node:child_process";
 import fs from "node:fs";
 import { delimiter, join } from "node:path";
 import process from "node:process";
-import { hasProcessGroups } from "./child_signals.ts";
+import { hasProcessGroups } from "./process/child_signals.ts";
 
 export interface CommandOptions {
   readonly input: Uint8Array;

@@ -2,8 +2,8 @@
 
 import { assert } from "../../core/assert.ts";
 import { bomb, DecompressError } from "./errors.ts";
-import { lz4Compress, lz4Decompress } from "./lz4_frame.ts";
-import { snappyCompress, snappyDecompress } from "./snappy.ts";
+import { lz4Compress, lz4Decompress } from "./lz/lz4_frame.ts";
+import { snappyCompress, snappyDecompress } from "./lz/snappy.ts";
 import { zstdCompress, zstdDecompress } from "./zstd.ts";
 import { gzipCompress, gzipDecompress } from "./gzip.ts";
 

@@ -1,7 +1,7 @@
 /** gzip with node:zlib. Several members in a row are one output, as in Java. */
 
 import * as zlib from "node:zlib";
-import type { Loop } from "../../core/runner.ts";
+import type { Loop } from "../../core/work/runner.ts";
 import { asUint8Array, decompressThrough, IN_PIECES, runZlib, sendThrough } from "./node_zlib.ts";
 import type { Output } from "./output.ts";
 

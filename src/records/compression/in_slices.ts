@@ -1,6 +1,6 @@
 /** {@link decompress} and {@link compress} in steps, for large payloads, so that other work continues in between. */
 
-import { runSteps, type Work } from "../../core/runner.ts";
+import { runSteps, type Work } from "../../core/work/runner.ts";
 import {
   AT_ONCE_BYTES,
   checkedLevel,
@@ -10,9 +10,9 @@ import {
   isTooLarge,
 } from "./codec.ts";
 import { gzipCompressInSlices, gzipDecompressInSlices } from "./gzip.ts";
-import { lz4CompressSteps, lz4Steps } from "./lz4_frame.ts";
+import { lz4CompressSteps, lz4Steps } from "./lz/lz4_frame.ts";
 import { Output } from "./output.ts";
-import { snappyCompressSteps, snappySteps } from "./snappy.ts";
+import { snappyCompressSteps, snappySteps } from "./lz/snappy.ts";
 import { zstdCompressInSlices, zstdDecompressInSlices } from "./zstd.ts";
 
 /** In a simulation no time passes during compression, and other threads would make it unrepeatable. */

@@ -6,7 +6,7 @@
 import type { Transform } from "node:stream";
 import { pipeline } from "node:stream/promises";
 import { messageOf } from "../../core/errors.ts";
-import type { Loop } from "../../core/runner.ts";
+import type { Loop } from "../../core/work/runner.ts";
 import { bomb, corrupt, DecompressError } from "./errors.ts";
 import type { Output } from "./output.ts";
 

@@ -5,7 +5,7 @@
 
 import * as zlib from "node:zlib";
 import { messageOf } from "../../core/errors.ts";
-import type { Loop } from "../../core/runner.ts";
+import type { Loop } from "../../core/work/runner.ts";
 import { bomb, corrupt, DecompressError } from "./errors.ts";
 import { findFrame, need } from "./frames.ts";
 import { uint32At, uint64At } from "./little_endian.ts";

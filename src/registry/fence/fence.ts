@@ -4,10 +4,10 @@
  * limits the memory of a thread, and Node only its heap.
  */
 
-import { concatenate } from "../../core/byte_writer.ts";
+import { concatenate } from "../../core/bytes/byte_writer.ts";
 import { messageOf } from "../../core/errors.ts";
 import type { Clock, Platform, Timer, Timers } from "../../platform/platform.ts";
-import { within } from "../../platform/within.ts";
+import { within } from "../../platform/time/within.ts";
 import { type ParserOf, parserOf } from "../../schemas/parse.ts";
 import { SchemaError, type SchemaSource } from "../../schemas/schema.ts";
 import { type Helper, HelperError, HelperProcess, LimitError } from "./helper.ts";

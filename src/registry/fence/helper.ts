@@ -1,10 +1,10 @@
 /** One helper process, as the process that started it sees it. */
 
-import { humanBytes } from "../../core/amounts.ts";
-import { concatenate } from "../../core/byte_writer.ts";
+import { humanBytes } from "../../core/text/amounts.ts";
+import { concatenate } from "../../core/bytes/byte_writer.ts";
 import { messageOf } from "../../core/errors.ts";
-import { sum } from "../../core/lists.ts";
-import { decodeUtf8 } from "../../core/utf8.ts";
+import { sum } from "../../core/collections/lists.ts";
+import { decodeUtf8 } from "../../core/bytes/utf8.ts";
 import type { ChildProcess } from "../../platform/process.ts";
 import { SchemaError } from "../../schemas/schema.ts";
 import { RegistryError } from "../errors.ts";

@@ -1,8 +1,8 @@
 /** Does the jobs inside the fence. Only this file parses users' schemas and reads their records. */
 
-import { ByteReader } from "../../core/byte_reader.ts";
+import { ByteReader } from "../../core/bytes/byte_reader.ts";
 import { messageOf } from "../../core/errors.ts";
-import { decodeUtf8, encodeUtf8 } from "../../core/utf8.ts";
+import { decodeUtf8, encodeUtf8 } from "../../core/bytes/utf8.ts";
 import { JsonOutput } from "../../schemas/json_output.ts";
 import type { ParserOf } from "../../schemas/parse.ts";
 import { MAX_JSON_BYTES, type Schema, SchemaError, type SchemaSource } from "../../schemas/schema.ts";

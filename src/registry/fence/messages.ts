@@ -1,6 +1,6 @@
 /** The messages between a process and its schema helper. Each is a head in JSON and a body of bytes. */
 
-import { decodeUtf8, encodeUtf8 } from "../../core/utf8.ts";
+import { decodeUtf8, encodeUtf8 } from "../../core/bytes/utf8.ts";
 import { VERSION } from "../../core/version.ts";
 import type { InputStream } from "../../platform/process.ts";
 import type { Schema, SchemaSource } from "../../schemas/schema.ts";

@@ -1,6 +1,6 @@
 /** Writes keys and values with schemas, behind the fence. */
 
-import { encodeUtf8 } from "../../core/utf8.ts";
+import { encodeUtf8 } from "../../core/bytes/utf8.ts";
 import { SchemaError } from "../../schemas/schema.ts";
 import { bareData, withId } from "../../schemas/wire_format.ts";
 import type { FencedSchema } from "./fenced_schema.ts";

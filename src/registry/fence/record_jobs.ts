@@ -1,7 +1,7 @@
 /** Decodes, inspects and encodes many keys and values behind the fence. Each one has its own outcome. */
 
-import { ByteReader } from "../../core/byte_reader.ts";
-import { ByteWriter } from "../../core/byte_writer.ts";
+import { ByteReader } from "../../core/bytes/byte_reader.ts";
+import { ByteWriter } from "../../core/bytes/byte_writer.ts";
 import type { FencedSchema } from "./fenced_schema.ts";
 import { HelperError, LimitError } from "./helper.ts";
 import type { Problem, Problems, RecordTask } from "./messages.ts";

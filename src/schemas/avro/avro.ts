@@ -3,8 +3,8 @@
 import { decodeText } from "../json_output.ts";
 import type { Schema } from "../schema.ts";
 import { findIncompatibilities } from "./compatibility.ts";
-import { decoderOf } from "./decode.ts";
-import { encode } from "./encode.ts";
+import { decoderOf } from "./data/decode.ts";
+import { encode } from "./data/encode.ts";
 import { Parser } from "./parse.ts";
 import { printNormalized, printType } from "./print.ts";
 import { editTags } from "./tags.ts";

@@ -1,6 +1,6 @@
 /** Default values of fields: JSON in which a value of a union is written without its branch. */
 
-import { isFields, longOf, plainNumber, WrittenNumber } from "../../core/exact_json.ts";
+import { isFields, longOf, plainNumber, WrittenNumber } from "../../core/text/exact_json.ts";
 import { Pairs } from "../pairs.ts";
 import type { AvroType, RecordType } from "./types.ts";
 

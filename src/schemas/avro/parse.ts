@@ -1,8 +1,8 @@
 /** From the JSON of a schema to its types (Avro specification 1.12, "Schema Declaration"). */
 
-import { isFields, parseExact } from "../../core/exact_json.ts";
+import { isFields, parseExact } from "../../core/text/exact_json.ts";
 import { messageOf } from "../../core/errors.ts";
-import { placeOfError } from "../../core/json_syntax.ts";
+import { placeOfError } from "../../core/text/json_syntax.ts";
 import { SchemaError } from "../schema.ts";
 import { isValidDefault } from "./defaults.ts";
 import { definitionOf, printJson, printType } from "./print.ts";

@@ -1,6 +1,6 @@
 /** Prints types as the JSON of a schema like Avro's Java library, because a registry stores and returns that text. */
 
-import { plainNumber, WrittenNumber } from "../../core/exact_json.ts";
+import { plainNumber, WrittenNumber } from "../../core/text/exact_json.ts";
 import { typedDefault } from "./typed_default.ts";
 import {
   type Attributes,

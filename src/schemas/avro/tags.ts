@@ -1,6 +1,6 @@
 /** Tags in Avro schemas. */
 
-import { isFields, parseExact } from "../../core/exact_json.ts";
+import { isFields, parseExact } from "../../core/text/exact_json.ts";
 import { editObject, type EditTags } from "../tags.ts";
 import { printJson } from "./print.ts";
 

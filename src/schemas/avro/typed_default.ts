@@ -1,7 +1,7 @@
 /** Default values with the numbers of their types: 0 and 0.0 are the same default of a double. */
 
-import { isFields, plainNumber, WrittenNumber } from "../../core/exact_json.ts";
-import { shortestFloat } from "./scalars.ts";
+import { isFields, plainNumber, WrittenNumber } from "../../core/text/exact_json.ts";
+import { shortestFloat } from "./data/scalars.ts";
 import type { AvroType } from "./types.ts";
 
 /** The same value, in which floats and doubles are written as such: Avro's Java library prints them with a point. */

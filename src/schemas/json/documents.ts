@@ -1,7 +1,7 @@
 /** The JSON documents that a schema consists of, and where the references between them lead. */
 
 import { unescape } from "node:querystring";
-import { isFields } from "../../core/exact_json.ts";
+import { isFields } from "../../core/text/exact_json.ts";
 import { SchemaError } from "../schema.ts";
 import { metaSchema } from "./keywords.ts";
 

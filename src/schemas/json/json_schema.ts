@@ -1,9 +1,9 @@
 /** JSON Schema behind the interface of src/schemas/schema.ts. */
 
-import { checkNesting, parseExact } from "../../core/exact_json.ts";
+import { checkNesting, parseExact } from "../../core/text/exact_json.ts";
 import { messageOf } from "../../core/errors.ts";
-import { placeOfError } from "../../core/json_syntax.ts";
-import { encodeUtf8, textOf } from "../../core/utf8.ts";
+import { placeOfError } from "../../core/text/json_syntax.ts";
+import { encodeUtf8, textOf } from "../../core/bytes/utf8.ts";
 import { decodeText } from "../json_output.ts";
 import { type Schema, SchemaError } from "../schema.ts";
 import { type Check, checkerOf } from "./check.ts";

@@ -3,8 +3,8 @@
  * the objects in the list "items".
  */
 
-import { isFields, parseExact, printExact } from "../../core/exact_json.ts";
-import { compareTexts } from "../../core/lists.ts";
+import { isFields, parseExact, printExact } from "../../core/text/exact_json.ts";
+import { compareTexts } from "../../core/collections/lists.ts";
 import { editObject, type EditTags, type EntityName } from "../tags.ts";
 
 type Fields = Readonly<Record<string, unknown>>;

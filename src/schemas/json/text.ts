@@ -1,6 +1,6 @@
 /** JSON text in the forms in which schemas and records are stored. Numbers keep the digits that they were written with. */
 
-import { endOfString, isFields, printExact } from "../../core/exact_json.ts";
+import { endOfString, isFields, printExact } from "../../core/text/exact_json.ts";
 
 const MAX_QUOTED = 100;
 

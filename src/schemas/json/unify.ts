@@ -3,7 +3,7 @@
  * that were checked, and references that lead to a definition of the same schema.
  */
 
-import { isFields, setField } from "../../core/exact_json.ts";
+import { isFields, setField } from "../../core/text/exact_json.ts";
 import { SchemaError } from "../schema.ts";
 import { Documents, type Draft, type Place } from "./documents.ts";
 import { type Form, type Group, type Keyword, KEYWORDS, TYPES } from "./keywords.ts";

@@ -7,10 +7,10 @@ import { type DescFile, type DescMessage, fromJson, type Registry, toBinary } fr
 import { nestedTypes } from "@bufbuild/protobuf/reflect";
 import type { DescriptorProto } from "@bufbuild/protobuf/wkt";
 
-import type { ByteReader } from "../../core/byte_reader.ts";
-import { ByteWriter } from "../../core/byte_writer.ts";
+import type { ByteReader } from "../../core/bytes/byte_reader.ts";
+import { ByteWriter } from "../../core/bytes/byte_writer.ts";
 import { messageOf } from "../../core/errors.ts";
-import { parseExact } from "../../core/exact_json.ts";
+import { parseExact } from "../../core/text/exact_json.ts";
 import { SchemaError } from "../schema.ts";
 import { preparedJson } from "./json_input.ts";
 

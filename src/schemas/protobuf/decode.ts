@@ -15,11 +15,11 @@ import {
 import { BinaryReader, WireType } from "@bufbuild/protobuf/wire";
 import { AnySchema, FeatureSet_FieldPresence as Presence, isWrapperDesc } from "@bufbuild/protobuf/wkt";
 
-import { toBase64 } from "../../core/base64.ts";
-import type { ByteReader } from "../../core/byte_reader.ts";
-import { concatenate } from "../../core/byte_writer.ts";
+import { toBase64 } from "../../core/bytes/base64.ts";
+import type { ByteReader } from "../../core/bytes/byte_reader.ts";
+import { concatenate } from "../../core/bytes/byte_writer.ts";
 import { messageOf } from "../../core/errors.ts";
-import { decodeUtf8 } from "../../core/utf8.ts";
+import { decodeUtf8 } from "../../core/bytes/utf8.ts";
 import type { JsonOutput } from "../json_output.ts";
 
 /** Well-known types with a JSON form of their own. */

@@ -9,15 +9,15 @@ import {
 } from "@bufbuild/protobuf";
 import { type FileDescriptorProto, FileDescriptorProtoSchema } from "@bufbuild/protobuf/wkt";
 
-import { fromBase64 } from "../../core/base64.ts";
+import { fromBase64 } from "../../core/bytes/base64.ts";
 import { messageOf } from "../../core/errors.ts";
 import { SchemaError } from "../schema.ts";
 import { builtInFiles, builtInTexts } from "./built_in.ts";
 import { checkFile } from "./check.ts";
 import { resolveNames, visibleIn } from "./names.ts";
-import { interpretOptions, writeOptions } from "./options.ts";
-import { parseFile } from "./parser.ts";
-import { printFile } from "./print.ts";
+import { interpretOptions, writeOptions } from "./text/options.ts";
+import { parseFile } from "./text/parser.ts";
+import { printFile } from "./text/print.ts";
 
 /** The name of a schema that is not imported. */
 const MAIN = "default";

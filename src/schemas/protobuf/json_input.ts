@@ -3,7 +3,7 @@
 import type { DescExtension, DescField, DescMessage, JsonValue, Registry } from "@bufbuild/protobuf";
 import { ScalarType } from "@bufbuild/protobuf";
 
-import { isFields, plainNumber, setField, WrittenNumber } from "../../core/exact_json.ts";
+import { isFields, plainNumber, setField, WrittenNumber } from "../../core/text/exact_json.ts";
 import { quoted } from "../json/text.ts";
 import { SchemaError } from "../schema.ts";
 

@@ -3,17 +3,17 @@
 import { type DescFile, type Registry, toBinary } from "@bufbuild/protobuf";
 import { FileDescriptorProtoSchema } from "@bufbuild/protobuf/wkt";
 
-import { toBase64 } from "../../core/base64.ts";
-import { ByteReader } from "../../core/byte_reader.ts";
+import { toBase64 } from "../../core/bytes/base64.ts";
+import { ByteReader } from "../../core/bytes/byte_reader.ts";
 import { decodeText } from "../json_output.ts";
 import type { Schema } from "../schema.ts";
 import { incompatibilities } from "./compatibility.ts";
 import { encodeData, findMessage, readType } from "./data.ts";
 import { decodeMessage } from "./decode.ts";
 import { linkFile, typesOf } from "./files.ts";
-import { normalize, withoutExtensions } from "./normalize.ts";
-import { withMeaning } from "./options.ts";
-import { printFile } from "./print.ts";
+import { normalize, withoutExtensions } from "./text/normalize.ts";
+import { withMeaning } from "./text/options.ts";
+import { printFile } from "./text/print.ts";
 import { editTags } from "./tags.ts";
 
 export function parseProtobuf(text: string, references: ReadonlyMap<string, string>): Schema<DescFile> {

@@ -4,10 +4,10 @@ import type { DescriptorProto, FieldDescriptorProto } from "@bufbuild/protobuf/w
 
 import type { EditTags, EntityName } from "../tags.ts";
 import { inScope } from "./names.ts";
-import { indent, setOptions, type WrittenOption } from "./option_parser.ts";
-import { parseFile } from "./parser.ts";
-import { printFile } from "./print.ts";
-import { escapeString, unescapeString } from "./tokens.ts";
+import { indent, setOptions, type WrittenOption } from "./text/option_parser.ts";
+import { parseFile } from "./text/parser.ts";
+import { printFile } from "./text/print.ts";
+import { escapeString, unescapeString } from "./text/tokens.ts";
 
 /** The canonical text of a schema after `edit` has seen its messages and fields. Paths are without the package. */
 export function editTags(canonical: string, edit: EditTags): string {

@@ -1,6 +1,6 @@
 /** Finds the ACLs that match a resource. */
 
-import { addTo } from "../../core/lists.ts";
+import { addTo } from "../../core/collections/lists.ts";
 import type { Acl } from "./acl.ts";
 import { type HostPattern, parseHost } from "./hosts.ts";
 import { PatternType, WILDCARD } from "./names.ts";

@@ -1,6 +1,6 @@
 /** Compares the hosts in ACLs with the addresses of clients: single ones, and ranges in CIDR form (since Kafka 4.4). */
 
-import { parseIp } from "../../core/ip.ts";
+import { parseIp } from "../../core/text/ip.ts";
 import { WILDCARD } from "./names.ts";
 
 /** The addresses that the host of an ACL matches. */

@@ -4,7 +4,7 @@
  */
 
 import { DecodeError } from "../../core/errors.ts";
-import { toHex } from "../../core/hex.ts";
+import { toHex } from "../../core/bytes/hex.ts";
 import { DerTag, type DerValue, derValues, objectIdentifier } from "./der.ts";
 
 const keywords: Readonly<Record<string, string>> = {

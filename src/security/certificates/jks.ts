@@ -4,9 +4,9 @@
  */
 
 import { createHash } from "node:crypto";
-import { ByteReader } from "../../core/bytes.ts";
+import { ByteReader } from "../../core/bytes/bytes.ts";
 import { DecodeError, UsageError } from "../../core/errors.ts";
-import { isSameList } from "../../core/lists.ts";
+import { isSameList } from "../../core/collections/lists.ts";
 import { derValues } from "./der.ts";
 import type { StoreContent, StorePasswords } from "./key_store.ts";
 import { pemOf } from "./pem.ts";

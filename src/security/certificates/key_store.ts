@@ -5,7 +5,7 @@
 
 import { createPrivateKey, X509Certificate } from "node:crypto";
 import { UsageError } from "../../core/errors.ts";
-import { anyText } from "../../core/text_file.ts";
+import { anyText } from "../../core/text/text_file.ts";
 import { isJks, readJks } from "./jks.ts";
 import { isPem, pemBlocks } from "./pem.ts";
 

@@ -1,6 +1,6 @@
 /** PEM: the content between the lines BEGIN and END, and its label. */
 
-import { anyText } from "../../core/text_file.ts";
+import { anyText } from "../../core/text/text_file.ts";
 
 /** One block; `text` includes both lines. */
 export interface PemBlock {

@@ -1,8 +1,8 @@
 /** The addresses of hosts with quotas. As in Kafka, a name is resolved when its quota changes. */
 
-import { type Loop, runSteps } from "../../core/runner.ts";
-import { mapInGroups } from "../../core/steps.ts";
-import { parseIp } from "../../core/ip.ts";
+import { type Loop, runSteps } from "../../core/work/runner.ts";
+import { mapInGroups } from "../../core/work/steps.ts";
+import { parseIp } from "../../core/text/ip.ts";
 import type { Platform } from "../../platform/platform.ts";
 import { canonicalHost } from "../acl/hosts.ts";
 

@@ -1,7 +1,7 @@
 /** The client side of SASL: how nodes and commands log in to a broker. */
 
-import { encodeUtf8 } from "../../core/bytes.ts";
-import type { Address } from "../../platform/network.ts";
+import { encodeUtf8 } from "../../core/bytes/bytes.ts";
+import type { Address } from "../../platform/network/network.ts";
 import {
   clientKeyOf,
   hmac,
@@ -12,8 +12,8 @@ import {
   scramMechanism,
   storedKeyOf,
   xor,
-} from "./scram_keys.ts";
-import { fromBase64, parseServerFirst, saslName, toBase64 } from "./scram_messages.ts";
+} from "./scram/scram_keys.ts";
+import { fromBase64, parseServerFirst, saslName, toBase64 } from "./scram/scram_messages.ts";
 
 /** A running login. */
 export interface ClientExchange {

@@ -3,8 +3,8 @@
 import type { Platform } from "../../platform/platform.ts";
 import { type ClientLogin, type PasswordLogin, plainLogin, scramLogin } from "./client_login.ts";
 import type { JaasEntry } from "./jaas.ts";
-import { oauthLogin, type TokenSettings } from "./oauth_login.ts";
-import { scramMechanism } from "./scram_keys.ts";
+import { oauthLogin, type TokenSettings } from "./oauth/oauth_login.ts";
+import { scramMechanism } from "./scram/scram_keys.ts";
 
 /** The login with a name and password; null when `mechanism` needs other credentials. */
 export function passwordLogin(

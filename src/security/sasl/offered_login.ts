@@ -1,7 +1,7 @@
 /** Logs in with a name and password, using a mechanism that the server offers. */
 
-import { isLoopback } from "../../platform/address.ts";
-import type { Address } from "../../platform/network.ts";
+import { isLoopback } from "../../platform/network/address.ts";
+import type { Address } from "../../platform/network/network.ts";
 import type { Platform } from "../../platform/platform.ts";
 import type { ClientExchange, ClientLogin, PasswordLogin, RefusedMechanism } from "./client_login.ts";
 import { passwordLogin } from "./login_choice.ts";

@@ -3,10 +3,10 @@
 import type { Cluster } from "../../client/cluster.ts";
 import { Producer } from "../../client/producer/producer.ts";
 import type { ProducerRecord } from "../../client/producer/options.ts";
-import { encodeUtf8 } from "../../core/bytes.ts";
+import { encodeUtf8 } from "../../core/bytes/bytes.ts";
 import { messageOf } from "../../core/errors.ts";
-import { backoffMs } from "../../platform/backoff.ts";
-import { within } from "../../platform/within.ts";
+import { backoffMs } from "../../platform/time/backoff.ts";
+import { within } from "../../platform/time/within.ts";
 import { PROGRAM_LOGS_TOPIC, PROGRAMS_TOPIC } from "../../protocol/records/stream_programs.ts";
 import { Keeper, type KeeperParts } from "./keeper.ts";
 import { PrintedLines } from "./printed_lines.ts";

@@ -1,6 +1,6 @@
 /** The deployed programs and their state on each broker, built from the records of their topic. */
 
-import { encodeUtf8, textOf } from "../../core/bytes.ts";
+import { encodeUtf8, textOf } from "../../core/bytes/bytes.ts";
 import { SENT_BY } from "../../protocol/records/stream_programs.ts";
 import type { RecordHeader } from "../../records/record.ts";
 

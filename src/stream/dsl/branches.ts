@@ -1,7 +1,7 @@
 /** A stream that is split into several. */
 
 import { UsageError } from "../../core/errors.ts";
-import type { Node } from "../node.ts";
+import type { Node } from "../graph/node.ts";
 import { passing, splitting } from "../steps/stateless.ts";
 import { classes } from "./classes.ts";
 import type { KStream } from "./kstream.ts";

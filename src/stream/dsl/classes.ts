@@ -1,7 +1,7 @@
 /** The classes of streams and tables, which create each other but must not import each other. */
 
-import type { GroupedStream } from "./grouped_stream.ts";
-import type { GroupedTable } from "./grouped_table.ts";
+import type { GroupedStream } from "./groups/grouped_stream.ts";
+import type { GroupedTable } from "./groups/grouped_table.ts";
 import type { KStream } from "./kstream.ts";
 import type { KTable } from "./ktable.ts";
 import type { StreamParts, TableParts } from "./parts.ts";

@@ -1,9 +1,9 @@
 /** A stream of records. */
 
 import { UsageError } from "../../core/errors.ts";
-import type { MakeStep } from "../node.ts";
-import { serdeAt } from "../schemas.ts";
-import { serdeAfter } from "../serde.ts";
+import type { MakeStep } from "../graph/node.ts";
+import { serdeAt } from "../serdes/schemas.ts";
+import { serdeAfter } from "../serdes/serde.ts";
 import { type AsyncOptions, mappingLater } from "../steps/asynchronous.ts";
 import { stepOfProcessor } from "../steps/processors.ts";
 import {
@@ -16,12 +16,12 @@ import {
   peeking,
   selectingKeys,
 } from "../steps/stateless.ts";
-import type { Joiner } from "../steps/stream_joins.ts";
+import type { Joiner } from "../steps/joins/stream_joins.ts";
 import { checkedTopic, type Partitioner, writing } from "../steps/topics.ts";
 import { Branches } from "./branches.ts";
 import { classes } from "./classes.ts";
 import type { GlobalKTable } from "./global_ktable.ts";
-import type { GroupedStream } from "./grouped_stream.ts";
+import type { GroupedStream } from "./groups/grouped_stream.ts";
 import type { KTable } from "./ktable.ts";
 import { checked, HISTORY_OPTIONS, SERDE_OPTIONS } from "./options.ts";
 import { chosenSerdes, type HistoryOptions, parts, type SerdeOptions, type StreamParts } from "./parts.ts";
@@ -34,8 +34,8 @@ import {
   type Yielded,
 } from "./processor.ts";
 import { partitionedByKey, repartition } from "./repartition.ts";
-import { joinStreams, type JoinWindows } from "./stream_join.ts";
-import { joinTable, tableOf } from "./table_of.ts";
+import { joinStreams, type JoinWindows } from "./joins/stream_join.ts";
+import { joinTable, tableOf } from "./joins/table_of.ts";
 
 /** How records are written to a repartition topic. */
 export interface GroupOptions<K, V> extends SerdeOptions<K, V> {

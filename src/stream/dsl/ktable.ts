@@ -2,11 +2,11 @@
 
 import { UsageError } from "../../core/errors.ts";
 import { settled } from "../promises.ts";
-import { innerOf, serdeAfter } from "../serde.ts";
-import type { ForeignKeyJoin } from "../steps/foreign_keys.ts";
-import type { Joiner } from "../steps/stream_joins.ts";
+import { innerOf, serdeAfter } from "../serdes/serde.ts";
+import type { ForeignKeyJoin } from "../steps/joins/foreign_keys.ts";
+import type { Joiner } from "../steps/joins/stream_joins.ts";
 import { type Suppressed, suppressedView, suppressing } from "../steps/suppress.ts";
-import { joinedView, joiningTables, merging, type TableJoin } from "../steps/table_joins.ts";
+import { joinedView, joiningTables, merging, type TableJoin } from "../steps/joins/table_joins.ts";
 import {
   type Derivation,
   derivedView,
@@ -21,13 +21,13 @@ import { listSerde } from "../stores/list_serde.ts";
 import type { StoreSpec } from "../stores/store.ts";
 import { timeStore } from "../stores/time_store.ts";
 import { classes } from "./classes.ts";
-import { joinByForeignKey } from "./foreign_key_join.ts";
-import type { GroupedTable } from "./grouped_table.ts";
+import { joinByForeignKey } from "./joins/foreign_key_join.ts";
+import type { GroupedTable } from "./groups/grouped_table.ts";
 import type { GroupOptions, KStream } from "./kstream.ts";
 import { checked, HISTORY_OPTIONS, SERDE_OPTIONS, STORE_OPTIONS } from "./options.ts";
 import { type AnyOptions, chosenSerdes, parts, type StoreOptions, type TableParts } from "./parts.ts";
 import { type ProcessorOptions, type ProcessorStores, storesOf, type ValueTransformer } from "./processor.ts";
-import { storeFor } from "./table_of.ts";
+import { storeFor } from "./joins/table_of.ts";
 
 type Mapper = (value: unknown, key: unknown) => unknown;
 

@@ -1,12 +1,12 @@
 /** The internal state of streams and tables, behind a symbol so that programs see only methods. */
 
-import type { Change, Node, Step, TopicName } from "../node.ts";
-import type { Program } from "../program.ts";
-import { type AnySerde, type SerdeName, type SerdeOf, serdeOf, type Serdes } from "../serde.ts";
-import type { Timed } from "../stores/cell.ts";
+import type { Change, Node, Step, TopicName } from "../graph/node.ts";
+import type { Program } from "../graph/program.ts";
+import { type AnySerde, type SerdeName, type SerdeOf, serdeOf, type Serdes } from "../serdes/serde.ts";
+import type { Timed } from "../stores/rows/cell.ts";
 import type { StoreSpec } from "../stores/store.ts";
-import type { TaskParts } from "../task_parts.ts";
-import type { Duration } from "./windows.ts";
+import type { TaskParts } from "../task/task_parts.ts";
+import type { Duration } from "./groups/windows.ts";
 
 export const parts: unique symbol = Symbol("parts");
 

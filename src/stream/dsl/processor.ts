@@ -1,7 +1,7 @@
 /** Custom code with its own stores and timers, for what no operator does. */
 
-import type { Program } from "../program.ts";
-import { innerOf, jsonSerde, textSerde } from "../serde.ts";
+import type { Program } from "../graph/program.ts";
+import { innerOf, jsonSerde, textSerde } from "../serdes/serde.ts";
 import type { Header } from "../records.ts";
 import type { TableStore } from "../steps/tables.ts";
 import type { StoreSpec } from "../stores/store.ts";
@@ -14,8 +14,8 @@ import {
   type Parts,
   type StoreOptions,
 } from "./parts.ts";
-import { storeFor } from "./table_of.ts";
-import { type Duration, msOf } from "./windows.ts";
+import { storeFor } from "./joins/table_of.ts";
+import { type Duration, msOf } from "./groups/windows.ts";
 
 export interface ProcessorRecord<K, V> {
   readonly key: K;

@@ -1,7 +1,7 @@
 /** Sends records through an internal topic, so that equal keys are in the same partition. */
 
-import type { TopicName } from "../node.ts";
-import { type AnySerde, innerKeyOf, innerOf } from "../serde.ts";
+import type { TopicName } from "../graph/node.ts";
+import { type AnySerde, innerKeyOf, innerOf } from "../serdes/serde.ts";
 import { keyed } from "../steps/stateless.ts";
 import { type Partitioner, reading, writing } from "../steps/topics.ts";
 import type { StreamParts } from "./parts.ts";

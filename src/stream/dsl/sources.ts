@@ -2,10 +2,10 @@
 
 import { types } from "node:util";
 import { UsageError } from "../../core/errors.ts";
-import type { TopicName } from "../node.ts";
-import { currentProgram, type Program } from "../program.ts";
-import { serdeAt } from "../schemas.ts";
-import { type AnySerde, innerOf, type NamedTypes, type SerdeName, serdeOf } from "../serde.ts";
+import type { TopicName } from "../graph/node.ts";
+import { currentProgram, type Program } from "../graph/program.ts";
+import { serdeAt } from "../serdes/schemas.ts";
+import { type AnySerde, innerOf, type NamedTypes, type SerdeName, serdeOf } from "../serdes/serde.ts";
 import { checkedTopic, reading, type ReadingOptions } from "../steps/topics.ts";
 import { keyValueStore } from "../stores/key_value_store.ts";
 import { GlobalKTable } from "./global_ktable.ts";
@@ -20,7 +20,7 @@ import {
   type StoreOptions,
   type StreamParts,
 } from "./parts.ts";
-import { tableOf } from "./table_of.ts";
+import { tableOf } from "./joins/table_of.ts";
 
 /** The names of the serdes of a topic, which determine the types of its records. */
 interface Named<Key extends SerdeName, Value extends SerdeName> {

@@ -3,7 +3,7 @@
 import { UsageError } from "../../core/errors.ts";
 import type { Suppressed } from "../steps/suppress.ts";
 import { checked } from "./options.ts";
-import { type Duration, msOf } from "./windows.ts";
+import { type Duration, msOf } from "./groups/windows.ts";
 
 /** How many changes may wait; no limit when left out. */
 export interface BufferOptions {

@@ -2,7 +2,7 @@
 
 import type { FetchedRecord, FetchedRecords } from "../../client/consumer/fetched.ts";
 import type { TopicPartition } from "../../client/leaders.ts";
-import { Deque } from "../../core/deque.ts";
+import { Deque } from "../../core/collections/deque.ts";
 
 export class Input implements TopicPartition {
   readonly topic: string;

@@ -2,7 +2,7 @@
 
 import type { Logger } from "../../core/logger.ts";
 import type { Clock } from "../../platform/platform.ts";
-import type { LateRecord } from "../task.ts";
+import type { LateRecord } from "../task/task.ts";
 
 /** The least time between two warnings, in milliseconds. */
 const INTERVAL_MS = 10_000;

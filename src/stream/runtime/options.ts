@@ -2,10 +2,10 @@
 
 import type { FetcherOptions } from "../../client/consumer/options.ts";
 import type { ProducerOptions } from "../../client/producer/options.ts";
-import { DEFAULT_CACHE_BYTES, DEFAULT_LIMIT_BYTES } from "../stores/memory.ts";
-import type { Topology } from "../topology.ts";
-import type { StateDirectory } from "./state_directory.ts";
-import type { Guarantee } from "./writer.ts";
+import { DEFAULT_CACHE_BYTES, DEFAULT_LIMIT_BYTES } from "../stores/rows/memory.ts";
+import type { Topology } from "../graph/topology.ts";
+import type { StateDirectory } from "./state/state_directory.ts";
+import type { Guarantee } from "./output/writer.ts";
 
 export interface StreamOptions {
   /** Its `applicationId` is also the group that all instances are members of. */

@@ -3,11 +3,11 @@
 import type { FetchedRecords } from "../../client/consumer/fetched.ts";
 import type { OffsetToCommit } from "../../client/group/group_offsets.ts";
 import type { Clock } from "../../platform/platform.ts";
-import type { Task } from "../task.ts";
-import type { Subtopology } from "../topology.ts";
+import type { Task } from "../task/task.ts";
+import type { Subtopology } from "../graph/topology.ts";
 import type { Input } from "./input.ts";
-import type { LocalState } from "./local_state.ts";
-import type { TableFill } from "./table_fill.ts";
+import type { LocalState } from "./state/local_state.ts";
+import type { TableFill } from "./state/table_fill.ts";
 
 /** How long a task waits for the next records of a source that it has not read to the end (`max.task.idle.ms`). */
 const MAX_WAIT_MS = 500;

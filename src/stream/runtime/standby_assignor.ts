@@ -13,11 +13,11 @@ import {
 import { NOBODY, Ownership } from "../../client/group/assignors/ownership.ts";
 import { balanceUnequal } from "../../client/group/assignors/sticky_balance.ts";
 import type { ToldTopology } from "../../client/group/told_topology.ts";
-import { decodeUtf8, encodeUtf8 } from "../../core/bytes.ts";
-import { addTo } from "../../core/lists.ts";
-import { describeTopology } from "../description.ts";
-import type { Topology } from "../topology.ts";
-import { checkJoined, type PartitionCounts, taskCount } from "./partition_counts.ts";
+import { decodeUtf8, encodeUtf8 } from "../../core/bytes/bytes.ts";
+import { addTo } from "../../core/collections/lists.ts";
+import { describeTopology } from "../graph/description.ts";
+import type { Topology } from "../graph/topology.ts";
+import { checkJoined, type PartitionCounts, taskCount } from "./topics/partition_counts.ts";
 import { partitionsOf, shapeOf, type TaskAssignorOptions, withTasks } from "./task_assignor.ts";
 
 /** The most records that a copy may lack for its task to start from it (`acceptable.recovery.lag`). */

@@ -13,10 +13,10 @@ import type { CommittedOffset } from "../../client/group/group_offsets.ts";
 import { keyOf } from "../../client/group/topic_partitions.ts";
 import type { TopicPartition } from "../../client/leaders.ts";
 import { EARLIEST, findOffsets, LATEST } from "../../client/offsets.ts";
-import { markIn } from "../marks.ts";
-import { internalTopics, type Subtopology, type Topology } from "../topology.ts";
+import { markIn } from "../task/marks.ts";
+import { internalTopics, type Subtopology, type Topology } from "../graph/topology.ts";
 import type { RunningTask } from "./running_task.ts";
-import { heldSubtopologies, upstreamOf, usesTime } from "./upstream.ts";
+import { heldSubtopologies, upstreamOf, usesTime } from "./topics/upstream.ts";
 
 /** A task that has read all its records counts as idle, and as being where the others were so long ago. */
 const IDLE_MS = 1_000;

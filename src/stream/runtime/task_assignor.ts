@@ -8,12 +8,12 @@ import type { Assignments, Assignor, AssignorMember } from "../../client/group/a
 import { cooperativeStickyAssignor } from "../../client/group/assignors/cooperative_sticky.ts";
 import type { TopicPartitions } from "../../client/group/consumer_protocol.ts";
 import type { ToldTopology } from "../../client/group/told_topology.ts";
-import { addTo } from "../../core/lists.ts";
+import { addTo } from "../../core/collections/lists.ts";
 import { murmur2 } from "../../client/murmur2.ts";
-import { decodeUtf8, encodeUtf8 } from "../../core/bytes.ts";
-import { describeTopology } from "../description.ts";
-import type { Subtopology, Topology } from "../topology.ts";
-import { checkJoined, type PartitionCounts, taskCount } from "./partition_counts.ts";
+import { decodeUtf8, encodeUtf8 } from "../../core/bytes/bytes.ts";
+import { describeTopology } from "../graph/description.ts";
+import type { Subtopology, Topology } from "../graph/topology.ts";
+import { checkJoined, type PartitionCounts, taskCount } from "./topics/partition_counts.ts";
 
 /** A hash of the tasks and stores. Instances with another one cannot use the same application id. */
 export function shapeOf({ subtopologies }: Topology): string {

@@ -1,27 +1,27 @@
 /** The tasks of an instance: created when their partitions are assigned, and restored before they get records. */
 
 import { BrokerError } from "../../client/errors.ts";
-import type { GroupConsumer } from "../../client/group/group_consumer.ts";
+import type { GroupConsumer } from "../../client/group/member/group_consumer.ts";
 import type { TopicPartitions } from "../../client/group/consumer_protocol.ts";
 import { flatten, keyOf } from "../../client/group/topic_partitions.ts";
 import type { TopicPartition } from "../../client/leaders.ts";
 import { findOffsets, LATEST } from "../../client/offsets.ts";
 import { ErrorCode } from "../../protocol/error_codes.ts";
-import type { GlobalTables } from "../global_tables.ts";
-import { type Failure, type LateRecord, Task } from "../task.ts";
-import type { Subtopology } from "../topology.ts";
-import { deadLetter, RecordFailure } from "./failures.ts";
+import type { GlobalTables } from "../task/global_tables.ts";
+import { type Failure, type LateRecord, Task } from "../task/task.ts";
+import type { Subtopology } from "../graph/topology.ts";
+import { deadLetter, RecordFailure } from "./output/failures.ts";
 import { Input } from "./input.ts";
 import { lateReason, type LateRecords } from "./late_records.ts";
 import type { ProblemCounts } from "./problem_counts.ts";
-import { LocalState, type StateParts } from "./local_state.ts";
+import { LocalState, type StateParts } from "./state/local_state.ts";
 import type { StreamOptions } from "./options.ts";
-import type { Outbox } from "./outbox.ts";
-import { restoreStores } from "./restore.ts";
+import type { Outbox } from "./output/outbox.ts";
+import { restoreStores } from "./state/restore.ts";
 import { RunningTask, type Stall } from "./running_task.ts";
 import type { StreamClusters } from "./session.ts";
-import type { Standbys } from "./standbys.ts";
-import { TableFill } from "./table_fill.ts";
+import type { Standbys } from "./state/standbys.ts";
+import { TableFill } from "./state/table_fill.ts";
 
 interface TasksParts {
   readonly clusters: StreamClusters;

@@ -1,12 +1,12 @@
 /** Steps that keep one value for all records of a key. */
 
 import { UsageError } from "../../core/errors.ts";
-import { isSameList } from "../../core/lists.ts";
+import { isSameList } from "../../core/collections/lists.ts";
 import { changeStep } from "../dsl/parts.ts";
-import type { MakeStep } from "../node.ts";
-import { NO_AGGREGATE, NULL_KEY } from "../record_problems.ts";
-import type { AnySerde } from "../serde.ts";
-import type { TaskParts } from "../task_parts.ts";
+import type { MakeStep } from "../graph/node.ts";
+import { NO_AGGREGATE, NULL_KEY } from "../task/record_problems.ts";
+import type { AnySerde } from "../serdes/serde.ts";
+import type { TaskParts } from "../task/task_parts.ts";
 import { checkedPair } from "./pairs.ts";
 import { madeBefore, passMade, type TableState } from "./tables.ts";
 

@@ -3,10 +3,10 @@
  * they came.
  */
 
-import { Deque } from "../../core/deque.ts";
+import { Deque } from "../../core/collections/deque.ts";
 import { UsageError } from "../../core/errors.ts";
-import { type Duration, msOf } from "../dsl/windows.ts";
-import type { MakeStep } from "../node.ts";
+import { type Duration, msOf } from "../dsl/groups/windows.ts";
+import type { MakeStep } from "../graph/node.ts";
 import { type Header, ownedRecord, type SourceRecord } from "../records.ts";
 import { checkedPair } from "./pairs.ts";
 

@@ -9,14 +9,14 @@ import type {
   VersionedStateStore,
   WindowStateStore,
 } from "../dsl/processor.ts";
-import { msOf } from "../dsl/windows.ts";
+import { msOf } from "../dsl/groups/windows.ts";
 import { UsageError } from "../../core/errors.ts";
-import type { MakeStep, Step } from "../node.ts";
+import type { MakeStep, Step } from "../graph/node.ts";
 import { refusePromise } from "../promises.ts";
 import { TimeStore } from "../stores/time_store.ts";
 import { VersionedStore } from "../stores/versioned_store.ts";
-import type { TaskParts } from "../task_parts.ts";
-import { typeOf } from "../values.ts";
+import type { TaskParts } from "../task/task_parts.ts";
+import { typeOf } from "../serdes/values.ts";
 import type { Derivation, TableStore } from "./tables.ts";
 
 type Context = ProcessorContext<unknown, unknown, Record<string, never>>;

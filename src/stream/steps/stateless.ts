@@ -1,7 +1,7 @@
 /** Steps that look at one record at a time. */
 
-import type { MakeStep } from "../node.ts";
-import { NULL_KEY } from "../record_problems.ts";
+import type { MakeStep } from "../graph/node.ts";
+import { NULL_KEY } from "../task/record_problems.ts";
 import { settled } from "../promises.ts";
 import { checkedPair } from "./pairs.ts";
 

@@ -2,11 +2,11 @@
 
 import type { View } from "../dsl/parts.ts";
 import { changeStep } from "../dsl/parts.ts";
-import type { Windowed } from "../dsl/windows.ts";
-import type { MakeStep } from "../node.ts";
+import type { Windowed } from "../dsl/groups/windows.ts";
+import type { MakeStep } from "../graph/node.ts";
 import type { StoreSpec } from "../stores/store.ts";
 import type { TimeRow, TimeStore } from "../stores/time_store.ts";
-import { StateMemoryError } from "../stores/memory.ts";
+import { StateMemoryError } from "../stores/rows/memory.ts";
 
 /** How long changes are held back, and what happens when there are too many of them. */
 export interface Suppressed {

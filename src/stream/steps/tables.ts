@@ -2,14 +2,14 @@
 
 import type { View } from "../dsl/parts.ts";
 import { changeStep } from "../dsl/parts.ts";
-import type { Change, MakeStep } from "../node.ts";
-import { NULL_KEY } from "../record_problems.ts";
+import type { Change, MakeStep } from "../graph/node.ts";
+import { NULL_KEY } from "../task/record_problems.ts";
 import { settled } from "../promises.ts";
 import type { Header } from "../records.ts";
 import type { KeyValueStore } from "../stores/key_value_store.ts";
 import type { StoreSpec } from "../stores/store.ts";
 import type { VersionedStore } from "../stores/versioned_store.ts";
-import type { TaskParts } from "../task_parts.ts";
+import type { TaskParts } from "../task/task_parts.ts";
 
 type Versions = VersionedStore<unknown, unknown>;
 

@@ -3,12 +3,12 @@
 import { UsageError } from "../../core/errors.ts";
 import { topicNameProblem } from "../../core/topic_names.ts";
 import { SCHEMA_HEADERS } from "../../schemas/wire_format.ts";
-import type { MakeStep, Step, TopicName } from "../node.ts";
-import { lossCheckOf } from "../record_problems.ts";
+import type { MakeStep, Step, TopicName } from "../graph/node.ts";
+import { lossCheckOf } from "../task/record_problems.ts";
 import type { Header } from "../records.ts";
-import { type AnySerde, missingFor, type Serdes } from "../serde.ts";
-import type { TaskParts } from "../task_parts.ts";
-import { typeOf } from "../values.ts";
+import { type AnySerde, missingFor, type Serdes } from "../serdes/serde.ts";
+import type { TaskParts } from "../task/task_parts.ts";
+import { typeOf } from "../serdes/values.ts";
 import { whenReady } from "./when_ready.ts";
 
 /** Refuses a wrong name here, where the record is still known; the cluster would refuse it later. */

@@ -1,9 +1,9 @@
 /** Steps that need something before they can take a record, such as the schema that it was written with. */
 
-import { Deque } from "../../core/deque.ts";
-import type { Step } from "../node.ts";
+import { Deque } from "../../core/collections/deque.ts";
+import type { Step } from "../graph/node.ts";
 import { ownedRecord, type SourceRecord } from "../records.ts";
-import type { TaskParts } from "../task_parts.ts";
+import type { TaskParts } from "../task/task_parts.ts";
 
 interface Held {
   readonly source: SourceRecord;

@@ -1,9 +1,9 @@
 /** A table: the last value of each key. */
 
-import type { AnySerde } from "../serde.ts";
-import { type Timed, ValueCodec } from "./cell.ts";
-import { KeyCodec } from "./key_codec.ts";
-import type { Rows } from "./rows.ts";
+import type { AnySerde } from "../serdes/serde.ts";
+import { type Timed, ValueCodec } from "./rows/cell.ts";
+import { KeyCodec } from "./rows/key_codec.ts";
+import type { Rows } from "./rows/rows.ts";
 import type { Store, StoreParts, StoreSpec } from "./store.ts";
 
 export interface KeyValueOptions {

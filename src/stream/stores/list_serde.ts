@@ -1,8 +1,8 @@
 /** Several values in one row of a store, or one record of an internal topic. */
 
-import { ByteReader, ByteWriter } from "../../core/bytes.ts";
-import type { Change } from "../node.ts";
-import type { AnySerde, Serde } from "../serde.ts";
+import { ByteReader, ByteWriter } from "../../core/bytes/bytes.ts";
+import type { Change } from "../graph/node.ts";
+import type { AnySerde, Serde } from "../serdes/serde.ts";
 
 /** Each value behind its length, which is -1 for null. */
 export function listSerde<V>(serde: AnySerde): Serde<(V | null)[]> {

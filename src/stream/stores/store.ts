@@ -1,10 +1,10 @@
 /** The types that all stores share. */
 
-import type { KeyForm } from "../key_form.ts";
-import type { TopicName } from "../node.ts";
-import type { Held } from "./cell.ts";
-import type { KeyCodec } from "./key_codec.ts";
-import type { Rows } from "./rows.ts";
+import type { KeyForm } from "../serdes/key_form.ts";
+import type { TopicName } from "../graph/node.ts";
+import type { Held } from "./rows/cell.ts";
+import type { KeyCodec } from "./rows/key_codec.ts";
+import type { Rows } from "./rows/rows.ts";
 
 /** The parts of a task that a store uses. */
 export interface StoreParts {

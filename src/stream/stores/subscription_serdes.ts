@@ -1,8 +1,8 @@
 /** The records that tasks of a foreign-key join send to each other. */
 
-import { ByteReader, ByteWriter } from "../../core/bytes.ts";
-import type { AnySerde, Serde } from "../serde.ts";
-import { bytesOfId, idOfBytes } from "./key_codec.ts";
+import { ByteReader, ByteWriter } from "../../core/bytes/bytes.ts";
+import type { AnySerde, Serde } from "../serdes/serde.ts";
+import { bytesOfId, idOfBytes } from "./rows/key_codec.ts";
 import type { Subscriber } from "./subscription_store.ts";
 
 /** Sent by the task of a row on the left to the task of the row on the right that it names. */

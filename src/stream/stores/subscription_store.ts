@@ -1,9 +1,9 @@
 /** Which rows of one table look up a row of another: what a foreign-key join keeps beside the other table. */
 
-import type { AnySerde } from "../serde.ts";
-import { bytesOfId, idOfBytes, KeyCodec } from "./key_codec.ts";
-import { PREFIX_LENGTH, prefixOf } from "./ordered_ids.ts";
-import type { Rows } from "./rows.ts";
+import type { AnySerde } from "../serdes/serde.ts";
+import { bytesOfId, idOfBytes, KeyCodec } from "./rows/key_codec.ts";
+import { PREFIX_LENGTH, prefixOf } from "./rows/ordered_ids.ts";
+import type { Rows } from "./rows/rows.ts";
 import type { Store, StoreParts, StoreSpec } from "./store.ts";
 
 /** A row that looks up another one. */

@@ -4,9 +4,9 @@
  */
 
 import { UsageError } from "../../core/errors.ts";
-import type { AnySerde } from "../serde.ts";
-import { type Cell, type Held, ValueCodec } from "./cell.ts";
-import { bytesOfId, idOfBytes, KeyCodec } from "./key_codec.ts";
+import type { AnySerde } from "../serdes/serde.ts";
+import { type Cell, type Held, ValueCodec } from "./rows/cell.ts";
+import { bytesOfId, idOfBytes, KeyCodec } from "./rows/key_codec.ts";
 import {
   AFTER_NUMBERS,
   idOfNumber,
@@ -14,8 +14,8 @@ import {
   numberIn,
   PREFIX_LENGTH,
   prefixOf,
-} from "./ordered_ids.ts";
-import type { Rows } from "./rows.ts";
+} from "./rows/ordered_ids.ts";
+import type { Rows } from "./rows/rows.ts";
 import type { Store, StoreParts, StoreSpec } from "./store.ts";
 
 export interface TimeStoreOptions {

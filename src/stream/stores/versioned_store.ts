@@ -3,11 +3,11 @@
  * by its time, unless that is longer ago than the history reaches.
  */
 
-import { bytesOfHeld, type Held, type Timed, ValueCodec } from "./cell.ts";
-import { bytesOfId, KeyCodec } from "./key_codec.ts";
+import { bytesOfHeld, type Held, type Timed, ValueCodec } from "./rows/cell.ts";
+import { bytesOfId, KeyCodec } from "./rows/key_codec.ts";
 import type { KeyValueOptions } from "./key_value_store.ts";
-import { AFTER_NUMBERS, idOfNumber, NUMBER_LENGTH, numberIn, prefixOf } from "./ordered_ids.ts";
-import type { Rows } from "./rows.ts";
+import { AFTER_NUMBERS, idOfNumber, NUMBER_LENGTH, numberIn, prefixOf } from "./rows/ordered_ids.ts";
+import type { Rows } from "./rows/rows.ts";
 import type { Store, StoreParts, StoreSpec } from "./store.ts";
 
 export interface VersionedOptions extends Omit<KeyValueOptions, "source"> {

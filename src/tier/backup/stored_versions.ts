@@ -4,11 +4,11 @@
  * writer nor the time that a restore has discarded harms anything.
  */
 
-import { compareTexts } from "../../core/lists.ts";
+import { compareTexts } from "../../core/collections/lists.ts";
 import { numberOfTerm } from "../../core/store_terms.ts";
 import { type History, termOfKey } from "../history/history.ts";
 import type { StoreRights } from "../history/store_rights.ts";
-import { contentOf, type ObjectStore, type StoredObject } from "../object_store.ts";
+import { contentOf, type ObjectStore, type StoredObject } from "../store/object_store.ts";
 import type { BackupFolder } from "./backup_keys.ts";
 
 export interface StoredVersionsParts {

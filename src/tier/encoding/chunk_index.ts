@@ -3,10 +3,10 @@
  * last one hold the same number of the segment's bytes; in the object their sizes differ when they are compressed.
  */
 
-import { fromBase64, toBase64 } from "../../core/base64.ts";
+import { fromBase64, toBase64 } from "../../core/bytes/base64.ts";
 import { DecodeError, messageOf } from "../../core/errors.ts";
 import { zstdCompress, zstdDecompress } from "../../records/compression/zstd.ts";
-import type { ManifestFields } from "../manifest_fields.ts";
+import type { ManifestFields } from "../catalogue/manifest_fields.ts";
 
 /** A chunk is held in memory whole. */
 const MAX_CHUNK_BYTES = 64 * 1024 * 1024;

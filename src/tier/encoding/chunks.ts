@@ -1,10 +1,10 @@
 /** Makes the chunks of a segment, and reads them again: compressed with zstd, then encrypted, or one of both. */
 
 import { DecodeError } from "../../core/errors.ts";
-import type { Loop } from "../../core/runner.ts";
+import type { Loop } from "../../core/work/runner.ts";
 import { compressInSlices, decompressInSlices } from "../../records/compression/in_slices.ts";
 import { DecompressError } from "../../records/compression/codec.ts";
-import { type ObjectContent, StoreError } from "../object_store.ts";
+import { type ObjectContent, StoreError } from "../store/object_store.ts";
 import { type ChunkIndex, chunkIndexOf, contentBytesOf } from "./chunk_index.ts";
 import { NONCE_BYTES, seal, SEAL_BYTES, type SegmentCipher, unseal } from "./segment_cipher.ts";
 

@@ -3,12 +3,12 @@
  * removes the fields about the encoding, and adds them again before a manifest is stored.
  */
 
-import { fromBase64, toBase64 } from "../../core/base64.ts";
-import { encodeUtf8 } from "../../core/bytes.ts";
+import { fromBase64, toBase64 } from "../../core/bytes/base64.ts";
+import { encodeUtf8 } from "../../core/bytes/bytes.ts";
 import { DecodeError } from "../../core/errors.ts";
-import { ManifestFields } from "../manifest_fields.ts";
-import type { ObjectRange } from "../object_store.ts";
-import { plainChunks } from "../segment_manifest.ts";
+import { ManifestFields } from "../catalogue/manifest_fields.ts";
+import type { ObjectRange } from "../store/object_store.ts";
+import { plainChunks } from "../catalogue/segment_manifest.ts";
 import { type ChunkIndex, decodeChunkIndex, encodeChunkIndex } from "./chunk_index.ts";
 import { SEAL_BYTES } from "./segment_cipher.ts";
 

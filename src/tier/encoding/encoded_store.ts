@@ -3,14 +3,14 @@
  * the rest of the broker they are as they were on the disk: ranges, sizes and manifests are those of plain segments.
  */
 
-import { concatenate } from "../../core/bytes.ts";
+import { concatenate } from "../../core/bytes/bytes.ts";
 import { DecodeError } from "../../core/errors.ts";
-import { lazily } from "../../core/lazily.ts";
-import { type Loop, runSteps } from "../../core/runner.ts";
-import type { PlainSteps } from "../../core/steps.ts";
+import { lazily } from "../../core/work/lazily.ts";
+import { type Loop, runSteps } from "../../core/work/runner.ts";
+import type { PlainSteps } from "../../core/work/steps.ts";
 import { BatchView, LOG_OVERHEAD_BYTES } from "../../records/batch.ts";
 import { BACKUP } from "../backup/backup_keys.ts";
-import { INDEXES, LOG, MANIFEST } from "../object_keys.ts";
+import { INDEXES, LOG, MANIFEST } from "../catalogue/object_keys.ts";
 import {
   contentOf,
   DamagedObjectError,
@@ -19,8 +19,8 @@ import {
   type ObjectRange,
   type ObjectStore,
   StoreError,
-} from "../object_store.ts";
-import { StoreLayer } from "../store_layer.ts";
+} from "../store/object_store.ts";
+import { StoreLayer } from "../store/store_layer.ts";
 import { type ChunkIndex, contentBytesOf } from "./chunk_index.ts";
 import { ChunkedContent, type ChunkFormat, decodeChunk } from "./chunks.ts";
 import { encodedManifest, plainManifest, type SegmentEncoding } from "./encoded_manifest.ts";

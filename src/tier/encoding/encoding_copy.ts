@@ -3,8 +3,8 @@
  * unreadable. Aiven's plugin reads the indexes by their ranges, and never gets there.
  */
 
-import { concatenate, encodeUtf8 } from "../../core/bytes.ts";
-import { isSameList } from "../../core/lists.ts";
+import { concatenate, encodeUtf8 } from "../../core/bytes/bytes.ts";
+import { isSameList } from "../../core/collections/lists.ts";
 import { encodedManifest, plainManifest, type SegmentEncoding } from "./encoded_manifest.ts";
 
 const MARK = encodeUtf8("sluice-encoding-1");

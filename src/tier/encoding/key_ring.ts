@@ -11,7 +11,7 @@ import {
   privateDecrypt,
   publicEncrypt,
 } from "node:crypto";
-import { fromBase64, toBase64 } from "../../core/base64.ts";
+import { fromBase64, toBase64 } from "../../core/bytes/base64.ts";
 import { DecodeError, messageOf, UsageError } from "../../core/errors.ts";
 
 /** In PEM: SubjectPublicKeyInfo and PKCS #8. */

@@ -3,9 +3,9 @@
  * the sealed content. Its key is authenticated too, so that one object cannot take the place of another.
  */
 
-import { concatenate, encodeUtf8 } from "../../core/bytes.ts";
+import { concatenate, encodeUtf8 } from "../../core/bytes/bytes.ts";
 import { DecodeError } from "../../core/errors.ts";
-import type { Loop } from "../../core/runner.ts";
+import type { Loop } from "../../core/work/runner.ts";
 import type { KeyRing } from "./key_ring.ts";
 import { KEY_BYTES, NONCE_BYTES, seal, unseal } from "./segment_cipher.ts";
 

@@ -2,8 +2,8 @@
 
 import { createCipheriv, createDecipheriv } from "node:crypto";
 import { DecodeError } from "../../core/errors.ts";
-import { type Loop, runSteps } from "../../core/runner.ts";
-import type { Steps } from "../../core/steps.ts";
+import { type Loop, runSteps } from "../../core/work/runner.ts";
+import type { Steps } from "../../core/work/steps.ts";
 
 const ALGORITHM = "aes-256-gcm";
 /** The length of a data key, and of the additional authenticated data. */

@@ -1,11 +1,11 @@
 /** The object `clusters/CLUSTERID.writer`, which says which history of a cluster writes to the store. */
 
-import { encodeUtf8 } from "../../core/bytes.ts";
+import { encodeUtf8 } from "../../core/bytes/bytes.ts";
 import { DecodeError } from "../../core/errors.ts";
 import { isTerm, MAX_TERMS } from "../../core/store_terms.ts";
-import { ManifestFields } from "../manifest_fields.ts";
-import { CLUSTERS, clustersIn } from "../marked_store.ts";
-import { getIfPresent, type ObjectStore, StoreError } from "../object_store.ts";
+import { ManifestFields } from "../catalogue/manifest_fields.ts";
+import { CLUSTERS, clustersIn } from "../store/marked_store.ts";
+import { getIfPresent, type ObjectStore, StoreError } from "../store/object_store.ts";
 import { History } from "./history.ts";
 
 /** The longest interval between two renewals. */

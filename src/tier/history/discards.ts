@@ -4,11 +4,16 @@
  */
 
 import { DecodeError } from "../../core/errors.ts";
-import { checkpointNumber, decodeCheckpoint, encodeCheckpoint } from "../../log/checkpoint_file.ts";
-import { offsetOfStart, stemOf } from "../object_keys.ts";
-import { DamagedObjectError, getIfPresent, type ObjectStore, type StoredObject } from "../object_store.ts";
-import type { SegmentEntry } from "../segment_manifest.ts";
-import { startOf } from "../segments_in_force.ts";
+import { checkpointNumber, decodeCheckpoint, encodeCheckpoint } from "../../log/files/checkpoint_file.ts";
+import { offsetOfStart, stemOf } from "../catalogue/object_keys.ts";
+import {
+  DamagedObjectError,
+  getIfPresent,
+  type ObjectStore,
+  type StoredObject,
+} from "../store/object_store.ts";
+import type { SegmentEntry } from "../catalogue/segment_manifest.ts";
+import { startOf } from "../catalogue/segments_in_force.ts";
 
 /** By the stem of an object's name: the offset from which a segment does not count, and 0 for a start marker. */
 export type Discards = ReadonlyMap<string, number>;

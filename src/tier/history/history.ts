@@ -6,13 +6,13 @@
  * bytes. Kafka and earlier releases draw ids of version 4. Their objects belong to every history.
  */
 
-import { toHex } from "../../core/hex.ts";
+import { toHex } from "../../core/bytes/hex.ts";
 import type { Uuid } from "../../core/ids.ts";
 import { isForgotten, NO_TERM } from "../../core/store_terms.ts";
-import { uuidFromBytes, writeUuid } from "../../core/uuid.ts";
+import { uuidFromBytes, writeUuid } from "../../core/bytes/uuid.ts";
 import type { Random } from "../../platform/platform.ts";
 import { BACKUP } from "../backup/backup_keys.ts";
-import { idOfKey } from "../object_keys.ts";
+import { idOfKey } from "../catalogue/object_keys.ts";
 
 const MARK = "855c";
 

@@ -8,11 +8,11 @@ import { NO_TERM } from "../../core/store_terms.ts";
 import type { PartitionLog } from "../../log/partition_log.ts";
 import { readSlice } from "../../log/read/read_slice.ts";
 import { BatchCursor } from "../../records/batch.ts";
-import type { TieredPartition } from "../object_keys.ts";
-import { type ObjectStore, StoreError } from "../object_store.ts";
-import type { SegmentEntry } from "../segment_manifest.ts";
-import { lastEpoch, startOf } from "../segments_in_force.ts";
-import { StretchLoader } from "../stretch_loader.ts";
+import type { TieredPartition } from "../catalogue/object_keys.ts";
+import { type ObjectStore, StoreError } from "../store/object_store.ts";
+import type { SegmentEntry } from "../catalogue/segment_manifest.ts";
+import { lastEpoch, startOf } from "../catalogue/segments_in_force.ts";
+import { StretchLoader } from "../read/stretch_loader.ts";
 import { fieldsOfId } from "./history.ts";
 
 export interface Comparison {

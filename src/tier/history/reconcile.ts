@@ -1,12 +1,12 @@
 /** A new leader makes its log and its store agree, before it copies or gives up anything. */
 
 import type { Logger } from "../../core/logger.ts";
-import { baseOffsetOf, LOG, stemOf } from "../object_keys.ts";
-import { DamagedObjectError, StoreError } from "../object_store.ts";
+import { baseOffsetOf, LOG, stemOf } from "../catalogue/object_keys.ts";
+import { DamagedObjectError, StoreError } from "../store/object_store.ts";
 import { BatchSurvey } from "../repair/batch_survey.ts";
-import type { SegmentEntry } from "../segment_manifest.ts";
-import { ANY_LINEAGE, segmentsInForce } from "../segments_in_force.ts";
-import type { StoredSegments } from "../stored_segments.ts";
+import type { SegmentEntry } from "../catalogue/segment_manifest.ts";
+import { ANY_LINEAGE, segmentsInForce } from "../catalogue/segments_in_force.ts";
+import type { StoredSegments } from "../catalogue/stored_segments.ts";
 import { type Comparison, divergingSegments } from "./log_comparison.ts";
 import type { StoreRights } from "./store_rights.ts";
 

@@ -1,6 +1,6 @@
 /** The rights of a node in its cluster's store. */
 
-import { StoreError } from "../object_store.ts";
+import { StoreError } from "../store/object_store.ts";
 import type { History } from "./history.ts";
 
 /** Another copy of the cluster writes to the store, or may. */

@@ -4,12 +4,12 @@
  */
 
 import { DecodeError } from "../../core/errors.ts";
-import { toHex } from "../../core/hex.ts";
+import { toHex } from "../../core/bytes/hex.ts";
 import type { Logger } from "../../core/logger.ts";
 import { isRecovery, NO_TERM, numberOfTerm } from "../../core/store_terms.ts";
 import type { Platform } from "../../platform/platform.ts";
-import { contentOf, type ObjectContent, type ObjectStore, StoreError } from "../object_store.ts";
-import { StoreLayer } from "../store_layer.ts";
+import { contentOf, type ObjectContent, type ObjectStore, StoreError } from "../store/object_store.ts";
+import { StoreLayer } from "../store/store_layer.ts";
 import { type Claim, claimKey, encodeClaim, readClaim } from "./claim.ts";
 import { type History, termOfKey } from "./history.ts";
 import { NotWriterError, type StoreRights } from "./store_rights.ts";

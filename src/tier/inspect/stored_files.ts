@@ -7,10 +7,10 @@ import {
   OFFSET_INDEX_SUFFIX,
   TIME_INDEX_SUFFIX,
   TXN_INDEX_SUFFIX,
-} from "../../log/file_names.ts";
-import { INDEXES, LOG } from "../object_keys.ts";
-import { type ObjectStore, StoreError } from "../object_store.ts";
-import type { IndexPart, TieredSegment } from "../segment_manifest.ts";
+} from "../../log/files/file_names.ts";
+import { INDEXES, LOG } from "../catalogue/object_keys.ts";
+import { type ObjectStore, StoreError } from "../store/object_store.ts";
+import type { IndexPart, TieredSegment } from "../catalogue/segment_manifest.ts";
 
 /** How much is asked for at once: a request takes long, however little it brings. */
 const PIECE_BYTES = 8 * 1024 * 1024;

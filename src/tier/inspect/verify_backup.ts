@@ -1,12 +1,12 @@
 /** Verifies the backups of metadata and group offsets in a store. */
 
 import { DecodeError } from "../../core/errors.ts";
-import { decodeCheckpoint } from "../../log/checkpoint_file.ts";
+import { decodeCheckpoint } from "../../log/files/checkpoint_file.ts";
 import type { VerifyReport } from "../../log/inspect/finding.ts";
 import { verifyMetadataSnapshot } from "../../log/inspect/verify_partition.ts";
 import { batches, verifyBatch } from "../../records/batch.ts";
 import { BACKUP, isWholeBackup } from "../backup/backup_keys.ts";
-import { type ObjectStore, StoreError } from "../object_store.ts";
+import { type ObjectStore, StoreError } from "../store/object_store.ts";
 
 export async function verifyBackup(
   { store, report }: { readonly store: ObjectStore; readonly report: VerifyReport },

@@ -5,16 +5,16 @@
  */
 
 import { DecodeError } from "../../core/errors.ts";
-import { sum } from "../../core/lists.ts";
+import { sum } from "../../core/collections/lists.ts";
 import { VerifyReport } from "../../log/inspect/finding.ts";
 import { verifySegment } from "../../log/inspect/verify_segment.ts";
 import { DiskError } from "../../platform/disk.ts";
 import { readHistories } from "../history/claim.ts";
-import { INDEXES, LOG, MANIFEST, offsetOfStart, topicIdOfFolder } from "../object_keys.ts";
-import { type ObjectStore, StoreError } from "../object_store.ts";
-import type { SegmentPart } from "../partition_objects.ts";
-import type { TieredSegment } from "../segment_manifest.ts";
-import { ANY_LINEAGE, gapsIn, segmentsInForce } from "../segments_in_force.ts";
+import { INDEXES, LOG, MANIFEST, offsetOfStart, topicIdOfFolder } from "../catalogue/object_keys.ts";
+import { type ObjectStore, StoreError } from "../store/object_store.ts";
+import type { SegmentPart } from "../catalogue/partition_objects.ts";
+import type { TieredSegment } from "../catalogue/segment_manifest.ts";
+import { ANY_LINEAGE, gapsIn, segmentsInForce } from "../catalogue/segments_in_force.ts";
 import { missingIn, readStoredTopic, type StoredPartition } from "../stored_partition.ts";
 import { filesOfSegment } from "./stored_files.ts";
 import { verifyBackup } from "./verify_backup.ts";

@@ -4,15 +4,15 @@
  */
 
 import type { NodeId } from "../../core/ids.ts";
-import { LeaderEpochCache } from "../../log/leader_epoch_cache.ts";
+import { LeaderEpochCache } from "../../log/files/leader_epoch_cache.ts";
 import { ProducerSnapshotWriter } from "../../log/producers/producer_snapshot.ts";
 import type { Clock } from "../../platform/platform.ts";
-import { INDEXES, LOG, MANIFEST, type TieredPartition } from "../object_keys.ts";
-import { contentOf, type ObjectStore } from "../object_store.ts";
+import { INDEXES, LOG, MANIFEST, type TieredPartition } from "../catalogue/object_keys.ts";
+import { contentOf, type ObjectStore } from "../store/object_store.ts";
 import { joinIndexes } from "../segment_copy.ts";
-import { encodeManifest, type TieredSegment } from "../segment_manifest.ts";
-import { lastEpoch, type OffsetRange, type SegmentInForce } from "../segments_in_force.ts";
-import type { StoredSegments } from "../stored_segments.ts";
+import { encodeManifest, type TieredSegment } from "../catalogue/segment_manifest.ts";
+import { lastEpoch, type OffsetRange, type SegmentInForce } from "../catalogue/segments_in_force.ts";
+import type { StoredSegments } from "../catalogue/stored_segments.ts";
 
 export interface LossParts {
   readonly store: ObjectStore;

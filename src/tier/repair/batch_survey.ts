@@ -1,19 +1,19 @@
 /** Reads all batches of a stored segment, and collects what its manifest and its indexes say. */
 
-import { type Long, toNumber } from "../../core/long.ts";
-import { type Loop, runSteps } from "../../core/runner.ts";
+import { type Long, toNumber } from "../../core/bytes/long.ts";
+import { type Loop, runSteps } from "../../core/work/runner.ts";
 import type { TxnIndexEntry } from "../../log/inspect/index_entries.ts";
-import { LeaderEpochCache } from "../../log/leader_epoch_cache.ts";
-import { MAX_RELATIVE_OFFSET, OffsetIndex } from "../../log/offset_index.ts";
+import { LeaderEpochCache } from "../../log/files/leader_epoch_cache.ts";
+import { MAX_RELATIVE_OFFSET, OffsetIndex } from "../../log/segments/offset_index.ts";
 import { endTxnMarkerOf } from "../../log/producers/producer_state.ts";
 import { scanSegment } from "../../log/recovery/segment_scan.ts";
-import { TimeIndex } from "../../log/time_index.ts";
+import { TimeIndex } from "../../log/segments/time_index.ts";
 import { DiskError } from "../../platform/disk.ts";
 import { type BatchView, NO_TIMESTAMP } from "../../records/batch.ts";
 import { ObjectFile } from "../inspect/stored_files.ts";
-import { baseOffsetOf, idOfKey, LOG } from "../object_keys.ts";
-import { DamagedObjectError, type ObjectStore, StoreError } from "../object_store.ts";
-import type { SegmentEntry } from "../segment_manifest.ts";
+import { baseOffsetOf, idOfKey, LOG } from "../catalogue/object_keys.ts";
+import { DamagedObjectError, type ObjectStore, StoreError } from "../store/object_store.ts";
+import type { SegmentEntry } from "../catalogue/segment_manifest.ts";
 
 /** Kafka's default of `index.interval.bytes`. */
 const INDEX_INTERVAL_BYTES = 4096;

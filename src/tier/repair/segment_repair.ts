@@ -3,17 +3,17 @@
 import type { NodeId } from "../../core/ids.ts";
 import type { PartitionLog } from "../../log/partition_log.ts";
 import { ProducerSnapshotWriter } from "../../log/producers/producer_snapshot.ts";
-import { TxnIndex } from "../../log/txn_index.ts";
+import { TxnIndex } from "../../log/segments/txn_index.ts";
 import { batches } from "../../records/batch.ts";
 import { readLocal } from "../history/log_comparison.ts";
-import { INDEXES, LOG, MANIFEST, type TieredPartition } from "../object_keys.ts";
-import { contentOf, hasObject, type ObjectStore, StoreError } from "../object_store.ts";
-import type { SegmentObjects } from "../partition_objects.ts";
-import { readManifests } from "../read_manifests.ts";
+import { INDEXES, LOG, MANIFEST, type TieredPartition } from "../catalogue/object_keys.ts";
+import { contentOf, hasObject, type ObjectStore, StoreError } from "../store/object_store.ts";
+import type { SegmentObjects } from "../catalogue/partition_objects.ts";
+import { readManifests } from "../catalogue/read_manifests.ts";
 import { joinIndexes } from "../segment_copy.ts";
-import { encodeManifest, type SegmentEntry } from "../segment_manifest.ts";
-import type { Stretch } from "../stretch.ts";
-import type { StretchLoader } from "../stretch_loader.ts";
+import { encodeManifest, type SegmentEntry } from "../catalogue/segment_manifest.ts";
+import type { Stretch } from "../read/stretch.ts";
+import type { StretchLoader } from "../read/stretch_loader.ts";
 import { BatchSurvey } from "./batch_survey.ts";
 
 export interface RepairParts {

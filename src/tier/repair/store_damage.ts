@@ -1,11 +1,11 @@
 /** The damage of a partition in its store: repairs what can be built again, and names the rest. */
 
 import type { Logger } from "../../core/logger.ts";
-import { baseOffsetOf } from "../object_keys.ts";
-import { DamagedObjectError } from "../object_store.ts";
-import type { SegmentEntry } from "../segment_manifest.ts";
-import { gapsIn, type OffsetRange, type SegmentInForce } from "../segments_in_force.ts";
-import type { StoredSegments } from "../stored_segments.ts";
+import { baseOffsetOf } from "../catalogue/object_keys.ts";
+import { DamagedObjectError } from "../store/object_store.ts";
+import type { SegmentEntry } from "../catalogue/segment_manifest.ts";
+import { gapsIn, type OffsetRange, type SegmentInForce } from "../catalogue/segments_in_force.ts";
+import type { StoredSegments } from "../catalogue/stored_segments.ts";
 import { type RepairParts, repairSegment } from "./segment_repair.ts";
 
 /** A report names this many ranges. */

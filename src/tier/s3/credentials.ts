@@ -6,7 +6,7 @@
 
 import { messageOf } from "../../core/errors.ts";
 import type { Logger } from "../../core/logger.ts";
-import { textOfFile } from "../../core/text_file.ts";
+import { textOfFile } from "../../core/text/text_file.ts";
 import type {
   AwsCredentials,
   AwsProviders,
@@ -17,7 +17,7 @@ import type {
 } from "../../platform/aws.ts";
 import { DiskError } from "../../platform/disk.ts";
 import type { Platform } from "../../platform/platform.ts";
-import { StoreError } from "../object_store.ts";
+import { StoreError } from "../store/object_store.ts";
 import { DEFAULT_PROFILE, type Profile, profileIn } from "./profile.ts";
 import { TemporaryCredentials } from "./temporary_credentials.ts";
 

@@ -3,7 +3,7 @@
 import { UsageError } from "../../core/errors.ts";
 import type { Logger } from "../../core/logger.ts";
 import type { Platform } from "../../platform/platform.ts";
-import { StoreError } from "../object_store.ts";
+import { StoreError } from "../store/object_store.ts";
 import { CredentialFinder, type CredentialSources } from "./credentials.ts";
 import type { Profile } from "./profile.ts";
 import { S3Client } from "./s3_client.ts";

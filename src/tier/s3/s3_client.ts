@@ -5,11 +5,11 @@
 
 import { createHash } from "node:crypto";
 import { DecodeError, messageOf } from "../../core/errors.ts";
-import { backoffMs } from "../../platform/backoff.ts";
+import { backoffMs } from "../../platform/time/backoff.ts";
 import type { Http } from "../../platform/http.ts";
 import { bodyOf, checkEnd } from "../../platform/http_body.ts";
 import type { Clock, Random, Timers } from "../../platform/platform.ts";
-import { StoreError } from "../object_store.ts";
+import { StoreError } from "../store/object_store.ts";
 import type { CredentialFinder } from "./credentials.ts";
 import { encodeKey, encodeQuery, signedHeaders } from "./signature.ts";
 import { elementsIn } from "./xml.ts";

@@ -7,7 +7,7 @@ import {
   type ObjectStore,
   type StoredObject,
   StoreError,
-} from "../object_store.ts";
+} from "../store/object_store.ts";
 import type { S3Client } from "./s3_client.ts";
 import { type HousekeepingParts, UnfinishedUploads } from "./unfinished_uploads.ts";
 import { elementsIn, isAnswer, sectionsIn } from "./xml.ts";

@@ -2,7 +2,7 @@
 
 import { createHash, createHmac } from "node:crypto";
 
-import { compareTexts } from "../../core/lists.ts";
+import { compareTexts } from "../../core/collections/lists.ts";
 import type { AwsCredentials } from "../../platform/aws.ts";
 
 export interface SignedRequest {

@@ -3,7 +3,7 @@
 import type { Logger } from "../../core/logger.ts";
 import type { AwsCredentials, IssuedCredentials } from "../../platform/aws.ts";
 import type { Clock } from "../../platform/platform.ts";
-import { StoreError } from "../object_store.ts";
+import { StoreError } from "../store/object_store.ts";
 
 /** How long before their end they are renewed, or a quarter of their life if that is less. */
 const RENEW_MS = 5 * 60_000;

@@ -5,7 +5,7 @@
 
 import type { Logger } from "../../core/logger.ts";
 import type { Clock } from "../../platform/platform.ts";
-import { StoreError } from "../object_store.ts";
+import { StoreError } from "../store/object_store.ts";
 import type { S3Client } from "./s3_client.ts";
 import { elementsIn, isAnswer, sectionsIn } from "./xml.ts";
 

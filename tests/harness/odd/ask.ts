@@ -3,8 +3,8 @@
  * goes out at every version. The answers of Apache Kafka are in tests/golden/odd_requests.json.
  */
 
-import { ZERO_UUID } from "../../../src/core/uuid.ts";
-import type { Address } from "../../../src/platform/network.ts";
+import { ZERO_UUID } from "../../../src/core/bytes/uuid.ts";
+import type { Address } from "../../../src/platform/network/network.ts";
 import { errorInfo } from "../../../src/protocol/error_codes.ts";
 import { findCoordinator } from "../../../src/protocol/messages/10_find_coordinator.ts";
 import { initProducerId } from "../../../src/protocol/messages/22_init_producer_id.ts";

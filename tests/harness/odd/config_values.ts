@@ -3,7 +3,7 @@
  * answers of Apache Kafka are in tests/golden/config_values.json.
  */
 
-import type { Address } from "../../../src/platform/network.ts";
+import type { Address } from "../../../src/platform/network/network.ts";
 import { errorInfo } from "../../../src/protocol/error_codes.ts";
 import { incrementalAlterConfigs } from "../../../src/protocol/messages/44_incremental_alter_configs.ts";
 import { createTopic } from "../requests.ts";

@@ -1,7 +1,7 @@
 /** All operations and the pages of `sluice dashboard`, and `sluice/client`, against one Apache Kafka with SASL_SSL. */
 
 import assert from "node:assert/strict";
-import { freePort } from "../../../scripts/free_ports.ts";
+import { freePort } from "../../../scripts/testing/free_ports.ts";
 import { smallBroker, startRealKafka } from "../../../scripts/golden/real_kafka.ts";
 import { temporaryDirectory } from "../../harness/broker.ts";
 import { findBrowser, TestBrowser } from "../../harness/browser.ts";

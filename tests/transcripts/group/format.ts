@@ -1,7 +1,7 @@
 /** Writes what came out of a step as the lines of a transcript. */
 
 import { errorInfo } from "../../../src/protocol/error_codes.ts";
-import { subscribedTopicsOf } from "../../../src/coordinator/group/subscription.ts";
+import { subscribedTopicsOf } from "../../../src/coordinator/group/classic/subscription.ts";
 import type {
   Effects,
   GroupRecord,

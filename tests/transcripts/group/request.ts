@@ -1,7 +1,7 @@
 /** Makes the requests of a transcript from its commands; see runner.ts for the language. */
 
-import { ByteWriter } from "../../../src/core/bytes.ts";
-import { ZERO_UUID } from "../../../src/core/uuid.ts";
+import { ByteWriter } from "../../../src/core/bytes/bytes.ts";
+import { ZERO_UUID } from "../../../src/core/bytes/uuid.ts";
 import type { GroupRequest, GroupRequestContext } from "../../../src/coordinator/group/types.ts";
 import type { Args } from "../commands.ts";
 

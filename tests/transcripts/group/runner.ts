@@ -23,7 +23,7 @@
 
 import { GroupShard } from "../../../src/coordinator/group/group_shard.ts";
 import type { GroupRequest } from "../../../src/coordinator/group/types.ts";
-import { ZERO_UUID } from "../../../src/core/uuid.ts";
+import { ZERO_UUID } from "../../../src/core/bytes/uuid.ts";
 import { ErrorCode, type ErrorName } from "../../../src/protocol/error_codes.ts";
 import { ShardDriver } from "../../unit/coordinator/group/driver.ts";
 import { formatEffects } from "./format.ts";

@@ -2,8 +2,8 @@
 
 import assert from "node:assert/strict";
 import { parseFilter } from "../../../src/admin/records/filter.ts";
-import { encodeUtf8 } from "../../../src/core/bytes.ts";
-import type { ReadableRecord } from "../../../src/registry/readable_records.ts";
+import { encodeUtf8 } from "../../../src/core/bytes/bytes.ts";
+import type { ReadableRecord } from "../../../src/registry/reading/readable_records.ts";
 
 function recordOf(key: string | null, value: string | null): ReadableRecord {
   const headers = [{ key: "trace-id", value: encodeUtf8("old") }, {

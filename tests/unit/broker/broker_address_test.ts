@@ -3,11 +3,11 @@
 import assert from "node:assert/strict";
 import { brokerAddress } from "../../../src/broker/broker_address.ts";
 import type { BrokerContext } from "../../../src/broker/context.ts";
-import { MetadataCache } from "../../../src/broker/metadata_cache.ts";
+import { MetadataCache } from "../../../src/broker/metadata/metadata_cache.ts";
 import { BrokerConfig } from "../../../src/config/broker_config.ts";
 import { nodeId } from "../../../src/core/ids.ts";
 import type { BrokerImage } from "../../../src/metadata/image.ts";
-import type { RequestContext } from "../../../src/server/registry.ts";
+import type { RequestContext } from "../../../src/server/handlers.ts";
 import { ManualTime } from "../../harness/log_world.ts";
 
 Deno.test("a client in memory reaches other brokers on inter.broker.listener.name, in any case", () => {

@@ -4,12 +4,12 @@ import assert from "node:assert/strict";
 import { Peers } from "../../../src/broker/peers.ts";
 import type { NodeId } from "../../../src/core/ids.ts";
 import { silentLogger } from "../../../src/core/logger.ts";
-import { denoPlatform } from "../../../src/platform/adapters/deno.ts";
-import { MemoryNetwork } from "../../../src/platform/memory_network.ts";
+import { denoPlatform } from "../../../src/platform/adapters/deno/deno.ts";
+import { MemoryNetwork } from "../../../src/platform/network/memory_network.ts";
 import { ErrorCode } from "../../../src/protocol/error_codes.ts";
 import { unregisterBroker } from "../../../src/protocol/messages/64_unregister_broker.ts";
-import { registryWithApiVersions } from "../../../src/server/api_versions.ts";
-import { handler } from "../../../src/server/registry.ts";
+import { handlerTable } from "../../../src/server/shared_apis/api_versions.ts";
+import { handler } from "../../../src/server/handlers.ts";
 import { Server } from "../../../src/server/server.ts";
 
 Deno.test("what a process was asked that is another one now fails at once, and the next question reaches that one", async () => {
@@ -37,7 +37,7 @@ Deno.test("what a process was asked that is another one now fails at once, and t
     return { errorCode: ErrorCode.NONE, errorMessage: null };
   });
   const features = () => ({ supported: [], finalized: new Map<string, number>(), finalizedEpoch: 0 });
-  server.serve("BROKER", registryWithApiVersions([answer], features));
+  server.serve("BROKER", handlerTable([answer], features));
   const other = 2 as NodeId;
   let epoch = 1;
   const peers = new Peers({

@@ -2,11 +2,11 @@
 
 import assert from "node:assert/strict";
 import { recordPrinter } from "../../../src/cli/shared/records/format.ts";
-import { parseEscapes } from "../../../src/cli/escapes.ts";
+import { parseEscapes } from "../../../src/cli/shared/values/escapes.ts";
 import { main } from "../../../src/cli/main.ts";
-import { absolutePosition, parsePosition } from "../../../src/cli/position.ts";
+import { absolutePosition, parsePosition } from "../../../src/cli/shared/values/position.ts";
 import { jsonRecord } from "../../../src/cli/shared/records/json_record.ts";
-import { ByteWriter, encodeUtf8 } from "../../../src/core/bytes.ts";
+import { ByteWriter, encodeUtf8 } from "../../../src/core/bytes/bytes.ts";
 import { UsageError } from "../../../src/core/errors.ts";
 import { BatchBuilder } from "../../../src/records/batch_builder.ts";
 import { endOffsetOf, FakeCluster } from "../client/fake_cluster.ts";

@@ -4,8 +4,8 @@ import { resolve } from "node:path";
 import { main } from "../../../src/cli/main.ts";
 import { systemRandom } from "../../../src/platform/adapters/system_random.ts";
 import type { Disk } from "../../../src/platform/disk.ts";
-import { MemoryNetwork } from "../../../src/platform/memory_network.ts";
-import type { Network } from "../../../src/platform/network.ts";
+import { MemoryNetwork } from "../../../src/platform/network/memory_network.ts";
+import type { Network } from "../../../src/platform/network/network.ts";
 import type { Platform } from "../../../src/platform/platform.ts";
 import {
   BrokenPipeError,

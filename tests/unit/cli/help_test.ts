@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { parseMarkdown } from "../../../src/manual/markdown.ts";
 import { pageText } from "../../../src/cli/help/manual_page.ts";
-import { styleFor } from "../../../src/cli/style.ts";
+import { styleFor } from "../../../src/cli/shared/terminal/style.ts";
 import { manualPages } from "../../../src/manual/pages.ts";
 import { main } from "../../../src/cli/main.ts";
 import { FakeProcess, platformWith, runProgram } from "./fake_process.ts";

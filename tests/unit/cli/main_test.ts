@@ -5,7 +5,7 @@ import { catalog } from "../../../src/cli/catalog.ts";
 import { type Group, type Leaf, route } from "../../../src/cli/command_tree.ts";
 import { translated } from "../../../src/cli/other_tools.ts";
 import { VERSION } from "../../../src/core/version.ts";
-import { MemoryNetwork } from "../../../src/platform/memory_network.ts";
+import { MemoryNetwork } from "../../../src/platform/network/memory_network.ts";
 import { sluiceCommandsIn } from "./command_lines.ts";
 import { runProgram } from "./fake_process.ts";
 

@@ -6,7 +6,7 @@ import { jsonRecord } from "../../../src/cli/shared/records/json_record.ts";
 import { LineReader, TOO_LONG } from "../../../src/cli/shared/records/lines.ts";
 import { type LineFormat, recordMaker } from "../../../src/cli/produce/records.ts";
 import { main } from "../../../src/cli/main.ts";
-import { encodeUtf8 } from "../../../src/core/bytes.ts";
+import { encodeUtf8 } from "../../../src/core/bytes/bytes.ts";
 import { UsageError } from "../../../src/core/errors.ts";
 import { ErrorCode } from "../../../src/protocol/error_codes.ts";
 import { BatchView } from "../../../src/records/batch.ts";

@@ -3,13 +3,13 @@
  * sequences of idempotent producers as Kafka does (KIP-98), and fail when a test tells them to.
  */
 
-import type { Long } from "../../../src/core/long.ts";
-import { ByteReader, ByteWriter } from "../../../src/core/bytes.ts";
+import type { Long } from "../../../src/core/bytes/long.ts";
+import { ByteReader, ByteWriter } from "../../../src/core/bytes/bytes.ts";
 import { silentLogger } from "../../../src/core/logger.ts";
 import { Cluster, type ClusterOptions } from "../../../src/client/cluster.ts";
 import { systemRandom } from "../../../src/platform/adapters/system_random.ts";
-import { MemoryNetwork } from "../../../src/platform/memory_network.ts";
-import type { Address, Connection, Listener } from "../../../src/platform/network.ts";
+import { MemoryNetwork } from "../../../src/platform/network/memory_network.ts";
+import type { Address, Connection, Listener } from "../../../src/platform/network/network.ts";
 import { codecOf, isFlexible } from "../../../src/protocol/codec.ts";
 import { ErrorCode } from "../../../src/protocol/error_codes.ts";
 import { requestHeader } from "../../../src/protocol/header.ts";

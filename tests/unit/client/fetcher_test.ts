@@ -5,7 +5,7 @@ import { Fetcher } from "../../../src/client/consumer/fetcher.ts";
 import type { FetcherOptions } from "../../../src/client/consumer/options.ts";
 import { type Position, startingPoints } from "../../../src/client/consumer/positions.ts";
 import type { Cluster } from "../../../src/client/cluster.ts";
-import { encodeUtf8 } from "../../../src/core/bytes.ts";
+import { encodeUtf8 } from "../../../src/core/bytes/bytes.ts";
 import { DecodeError } from "../../../src/core/errors.ts";
 import { ErrorCode } from "../../../src/protocol/error_codes.ts";
 import { fetch } from "../../../src/protocol/messages/01_fetch.ts";

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { murmur2 } from "../../../src/client/murmur2.ts";
 import { partitionOfKey, StickyPartitioner } from "../../../src/client/partitioner.ts";
-import { encodeUtf8 } from "../../../src/core/bytes.ts";
+import { encodeUtf8 } from "../../../src/core/bytes/bytes.ts";
 import { Prng } from "../../../src/core/prng.ts";
 
 Deno.test("murmur2 gives the hashes that Kafka's own tests of it expect", () => {

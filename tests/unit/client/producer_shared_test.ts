@@ -4,7 +4,7 @@ import assert from "node:assert/strict";
 import { BrokerError } from "../../../src/client/errors.ts";
 import { Producer } from "../../../src/client/producer/producer.ts";
 import type { ProducerOptions, RecordResult } from "../../../src/client/producer/options.ts";
-import { decodeUtf8, encodeUtf8 } from "../../../src/core/bytes.ts";
+import { decodeUtf8, encodeUtf8 } from "../../../src/core/bytes/bytes.ts";
 import { ErrorCode } from "../../../src/protocol/error_codes.ts";
 import type { BatchView } from "../../../src/records/batch.ts";
 import { RecordCursor } from "../../../src/records/record.ts";

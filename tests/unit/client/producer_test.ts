@@ -4,7 +4,7 @@ import assert from "node:assert/strict";
 import { BrokerError } from "../../../src/client/errors.ts";
 import type { DeliveryReport, ProducerOptions, RecordResult } from "../../../src/client/producer/options.ts";
 import { Producer } from "../../../src/client/producer/producer.ts";
-import { encodeUtf8 } from "../../../src/core/bytes.ts";
+import { encodeUtf8 } from "../../../src/core/bytes/bytes.ts";
 import { ErrorCode } from "../../../src/protocol/error_codes.ts";
 import { produce } from "../../../src/protocol/messages/00_produce.ts";
 import { initProducerId } from "../../../src/protocol/messages/22_init_producer_id.ts";

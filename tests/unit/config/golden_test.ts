@@ -11,8 +11,8 @@ import {
   describeClusterDefaults,
   describeGroup,
   describeTopic,
-} from "../../../src/config/describe.ts";
-import { parseHumanValue } from "../../../src/config/human_values.ts";
+} from "../../../src/config/changes/describe.ts";
+import { parseHumanValue } from "../../../src/config/sources/human_values.ts";
 import {
   brokerTable,
   clientMetricsTable,

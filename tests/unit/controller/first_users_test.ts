@@ -10,8 +10,8 @@ import {
 } from "../../../src/controller/first_users.ts";
 import { emptyImage } from "../../../src/metadata/image.ts";
 import type { UserScramCredentialRecord } from "../../../src/metadata/records.ts";
-import { denoPlatform } from "../../../src/platform/adapters/deno.ts";
-import { toBase64 } from "../../../src/security/sasl/scram_messages.ts";
+import { denoPlatform } from "../../../src/platform/adapters/deno/deno.ts";
+import { toBase64 } from "../../../src/security/sasl/scram/scram_messages.ts";
 
 Deno.test("first users are read from lines of their own, and as Kafka's format step takes them (KIP-900)", () => {
   const users = parseFirstUsers(

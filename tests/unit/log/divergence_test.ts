@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { cutOffset } from "../../../src/log/divergence.ts";
-import { type EpochEntry, LeaderEpochCache } from "../../../src/log/leader_epoch_cache.ts";
+import { type EpochEntry, LeaderEpochCache } from "../../../src/log/files/leader_epoch_cache.ts";
 
 /** The epochs of a log, as pairs of an epoch and its first offset. */
 function epochs(...pairs: [epoch: number, startOffset: number][]): LeaderEpochCache {

@@ -1,12 +1,12 @@
 /** A data directory that Apache Kafka 4.4 wrote opens here, and what we build from its batches is what Kafka built. */
 
-import type { Long } from "../../../src/core/long.ts";
+import type { Long } from "../../../src/core/bytes/long.ts";
 import assert from "node:assert/strict";
 import { decodeProducerSnapshot } from "../../../src/log/producers/producer_snapshot.ts";
 import { LogManager } from "../../../src/log/log_manager.ts";
-import { OffsetIndex } from "../../../src/log/offset_index.ts";
+import { OffsetIndex } from "../../../src/log/segments/offset_index.ts";
 import type { PartitionLog } from "../../../src/log/partition_log.ts";
-import { TimeIndex } from "../../../src/log/time_index.ts";
+import { TimeIndex } from "../../../src/log/segments/time_index.ts";
 import { currentPlatform } from "../../../src/platform/adapters/current.ts";
 import type { Disk } from "../../../src/platform/disk.ts";
 import { recordsOf } from "../../../src/records/record.ts";

@@ -3,8 +3,8 @@
 import assert from "node:assert/strict";
 import type { Uuid } from "../../../src/core/ids.ts";
 import { Prng } from "../../../src/core/prng.ts";
-import { readOffsetCheckpoint } from "../../../src/log/checkpoint_file.ts";
-import { RECOVERY_POINT_CHECKPOINT } from "../../../src/log/file_names.ts";
+import { readOffsetCheckpoint } from "../../../src/log/files/checkpoint_file.ts";
+import { RECOVERY_POINT_CHECKPOINT } from "../../../src/log/files/file_names.ts";
 import type { LogConfig } from "../../../src/log/log_config.ts";
 import { LogManager, type LogManagerOptions } from "../../../src/log/log_manager.ts";
 import { abortedTransactions } from "../../../src/log/producers/aborted_transactions.ts";

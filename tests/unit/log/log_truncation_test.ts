@@ -1,7 +1,7 @@
 /** Cutting a log at its end and at its start. */
 
 import assert from "node:assert/strict";
-import { REMOVED_AT_ONCE } from "../../../src/log/log_segments.ts";
+import { REMOVED_AT_ONCE } from "../../../src/log/segments/log_segments.ts";
 import type { PartitionLog } from "../../../src/log/partition_log.ts";
 import { DiskError } from "../../../src/platform/disk.ts";
 import { txnMarkerBatch } from "../../../src/records/txn_marker.ts";

@@ -2,11 +2,11 @@
 
 import assert from "node:assert/strict";
 import { pathToFileURL } from "node:url";
-import { encodeUtf8, textOf } from "../../../src/core/bytes.ts";
+import { encodeUtf8, textOf } from "../../../src/core/bytes/bytes.ts";
 import { manualPages, readPage } from "../../../src/manual/pages.ts";
 import { LocalRun } from "../../../src/stream/local_run.ts";
-import { declared } from "../../../src/stream/program.ts";
-import { topologyOf } from "../../../src/stream/subtopologies.ts";
+import { declared } from "../../../src/stream/graph/program.ts";
+import { topologyOf } from "../../../src/stream/graph/subtopologies.ts";
 
 const DAY = "2026-01-01T";
 

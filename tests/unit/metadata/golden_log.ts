@@ -1,7 +1,7 @@
 /** Reads metadata logs and snapshots that a real Kafka 4.4 wrote (tests/golden/kafka_data_dir). */
 
 import type { LeaderEpoch, Offset } from "../../../src/core/ids.ts";
-import type { MetadataBatch } from "../../../src/metadata/image_loader.ts";
+import type { MetadataBatch } from "../../../src/metadata/replay/image_loader.ts";
 import { decodeMetadataRecord } from "../../../src/metadata/record_codec.ts";
 import { batches } from "../../../src/records/batch.ts";
 import { recordsOf } from "../../../src/records/record.ts";

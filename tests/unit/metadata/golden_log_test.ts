@@ -1,10 +1,10 @@
 import assert from "node:assert/strict";
 import { nodeId } from "../../../src/core/ids.ts";
-import { compareImages } from "../../../src/metadata/compare_images.ts";
+import { compareImages } from "../../../src/metadata/replay/compare_images.ts";
 import { LATEST_METADATA_VERSION } from "../../../src/metadata/features.ts";
 import { emptyImage, type MetadataImage, topicConfigs } from "../../../src/metadata/image.ts";
-import { ImageLoader } from "../../../src/metadata/image_loader.ts";
-import { snapshotRecords } from "../../../src/metadata/image_snapshot.ts";
+import { ImageLoader } from "../../../src/metadata/replay/image_loader.ts";
+import { snapshotRecords } from "../../../src/metadata/replay/image_snapshot.ts";
 import {
   decodeMetadataRecord,
   encodeMetadataRecord,

@@ -4,13 +4,13 @@ import assert from "node:assert/strict";
 import { exportJWK, generateKeyPair, SignJWT } from "jose";
 import { BrokerConfig } from "../../../src/config/broker_config.ts";
 import { silentLogger } from "../../../src/core/logger.ts";
-import { NodeTls } from "../../../src/node/node_tls.ts";
-import { tokenCheck } from "../../../src/node/oauth_tokens.ts";
-import { interBrokerListener, nodeLogins } from "../../../src/node/peer_login.ts";
-import { denoPlatform } from "../../../src/platform/adapters/deno.ts";
+import { NodeTls } from "../../../src/node/listeners/node_tls.ts";
+import { tokenCheck } from "../../../src/node/login/oauth_tokens.ts";
+import { interBrokerListener, nodeLogins } from "../../../src/node/login/peer_login.ts";
+import { denoPlatform } from "../../../src/platform/adapters/deno/deno.ts";
 import type { Platform } from "../../../src/platform/platform.ts";
 import { TopicRight } from "../../../src/security/acl/rights.ts";
-import { Access } from "../../../src/server/access.ts";
+import { Access } from "../../../src/server/access/access.ts";
 import { TestAuthority } from "../../harness/certificates.ts";
 
 const platform = denoPlatform();

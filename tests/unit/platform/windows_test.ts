@@ -1,8 +1,8 @@
 /** The differences of Windows that can be tested on any system. */
 
 import assert from "node:assert/strict";
-import { pathOfFileUrl } from "../../../src/core/file_url.ts";
-import { signalChild } from "../../../src/platform/adapters/child_signals.ts";
+import { pathOfFileUrl } from "../../../src/core/text/file_url.ts";
+import { signalChild } from "../../../src/platform/adapters/process/child_signals.ts";
 
 Deno.test("a file URL with a drive is a path on that drive", () => {
   assert.equal(pathOfFileUrl("file:///C:/old%20records", true), "C:/old records");

@@ -1,7 +1,7 @@
 /** Long messages are encoded and decoded in steps, wherever their length comes from, and say the same. */
 
 import assert from "node:assert/strict";
-import { ByteReader, ByteWriter } from "../../../src/core/bytes.ts";
+import { ByteReader, ByteWriter } from "../../../src/core/bytes/bytes.ts";
 import { codecOf, stepwiseCodecOf } from "../../../src/protocol/codec.ts";
 import { metadata } from "../../../src/protocol/messages/03_metadata.ts";
 import { offsetFetch } from "../../../src/protocol/messages/09_offset_fetch.ts";

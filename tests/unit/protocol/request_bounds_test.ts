@@ -1,7 +1,7 @@
 /** What a decoded request may hold: no string that Kafka could not have, and no bytes that change behind its back. */
 
 import assert from "node:assert/strict";
-import { ByteReader, ByteWriter, MAX_STRING_BYTES } from "../../../src/core/bytes.ts";
+import { ByteReader, ByteWriter, MAX_STRING_BYTES } from "../../../src/core/bytes/bytes.ts";
 import { DecodeError } from "../../../src/core/errors.ts";
 import { codecOf, isFlexible } from "../../../src/protocol/codec.ts";
 import { requestHeader } from "../../../src/protocol/header.ts";
@@ -9,7 +9,7 @@ import { produce } from "../../../src/protocol/messages/00_produce.ts";
 import { heartbeat } from "../../../src/protocol/messages/12_heartbeat.ts";
 import { createTopics } from "../../../src/protocol/messages/19_create_topics.ts";
 import { apiByKey } from "../../../src/protocol/messages/index.ts";
-import { type ConnectionInfo, handler, NO_RESPONSE, Registry } from "../../../src/server/registry.ts";
+import { type ConnectionInfo, handler, HandlerTable, NO_RESPONSE } from "../../../src/server/handlers.ts";
 import { dispatch } from "../../../src/server/dispatcher.ts";
 import { goldenExchanges } from "../../harness/golden_frames.ts";
 import { encodeRequest } from "../../harness/wire.ts";
@@ -19,13 +19,13 @@ const loop = { clock: { monotonicMs: () => 0 }, timers: { yield: () => Promise.r
 /** The group id that a handler is given, of a request in which it is `groupId`. */
 function heard(groupId: string, version: number, change = (_frame: Uint8Array) => {}): string {
   let given = "";
-  const registry = new Registry([handler(heartbeat, (request) => {
+  const apis = new HandlerTable([handler(heartbeat, (request) => {
     given = request.groupId;
     return NO_RESPONSE;
   })]);
   const frame = encodeRequest(heartbeat, version, { groupId, generationId: 1, memberId: "m" });
   change(frame);
-  dispatch(registry, new ByteReader(frame), { connection: {} as ConnectionInfo, receivedMs: 0, loop });
+  dispatch(apis, new ByteReader(frame), { connection: {} as ConnectionInfo, receivedMs: 0, loop });
   return given;
 }
 

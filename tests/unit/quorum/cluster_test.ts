@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { SUPPORTED_FEATURES } from "../../../src/metadata/features.ts";
-import { featureRanges } from "../../../src/metadata/image_snapshot.ts";
+import { featureRanges } from "../../../src/metadata/replay/image_snapshot.ts";
 import { createTopics } from "../../../src/protocol/messages/19_create_topics.ts";
 import { describeQuorum } from "../../../src/protocol/messages/55_describe_quorum.ts";
 import { brokerRegistration } from "../../../src/protocol/messages/62_broker_registration.ts";

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { leaderEpoch, NO_NODE, type NodeId, offset } from "../../../src/core/ids.ts";
 import { silentLogger } from "../../../src/core/logger.ts";
-import { ZERO_UUID } from "../../../src/core/uuid.ts";
+import { ZERO_UUID } from "../../../src/core/bytes/uuid.ts";
 import { ElectionLog } from "../../../src/quorum/election_log.ts";
 import type { Effect } from "../../../src/raft/effects.ts";
 import type { RaftEvent } from "../../../src/raft/events.ts";

@@ -5,7 +5,7 @@ import type { MetadataImage } from "../../../src/metadata/image.ts";
 import type { Uuid } from "../../../src/core/ids.ts";
 import { ErrorCode } from "../../../src/protocol/error_codes.ts";
 import { SUPPORTED_FEATURES } from "../../../src/metadata/features.ts";
-import { featureRanges } from "../../../src/metadata/image_snapshot.ts";
+import { featureRanges } from "../../../src/metadata/replay/image_snapshot.ts";
 import { updateFeatures } from "../../../src/protocol/messages/57_update_features.ts";
 import { brokerRegistration } from "../../../src/protocol/messages/62_broker_registration.ts";
 import { brokerHeartbeat } from "../../../src/protocol/messages/63_broker_heartbeat.ts";

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
-import { encodeMetaProperties, openMetaProperties } from "../../../src/quorum/meta_properties.ts";
-import { encodeQuorumState, QuorumStateFile } from "../../../src/quorum/quorum_state_file.ts";
-import { decodeSnapshot, listSnapshots } from "../../../src/quorum/snapshot_files.ts";
+import { encodeMetaProperties, openMetaProperties } from "../../../src/quorum/files/meta_properties.ts";
+import { encodeQuorumState, QuorumStateFile } from "../../../src/quorum/files/quorum_state_file.ts";
+import { decodeSnapshot, listSnapshots } from "../../../src/quorum/snapshots/snapshot_files.ts";
 import { UsageError } from "../../../src/core/errors.ts";
 import type { NodeId } from "../../../src/core/ids.ts";
 import { Prng } from "../../../src/core/prng.ts";

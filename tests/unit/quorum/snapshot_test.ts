@@ -1,12 +1,12 @@
 import assert from "node:assert/strict";
 import { BrokerConfig } from "../../../src/config/broker_config.ts";
-import { MetadataLog } from "../../../src/quorum/metadata_log.ts";
-import { listSnapshots, snapshotName } from "../../../src/quorum/snapshot_files.ts";
-import { Snapshotter } from "../../../src/quorum/snapshotter.ts";
+import { MetadataLog } from "../../../src/quorum/files/metadata_log.ts";
+import { listSnapshots, snapshotName } from "../../../src/quorum/snapshots/snapshot_files.ts";
+import { Snapshotter } from "../../../src/quorum/snapshots/snapshotter.ts";
 import type { LeaderEpoch, Offset } from "../../../src/core/ids.ts";
 import { silentLogger } from "../../../src/core/logger.ts";
 import { Prng } from "../../../src/core/prng.ts";
-import { compareImages } from "../../../src/metadata/compare_images.ts";
+import { compareImages } from "../../../src/metadata/replay/compare_images.ts";
 import { emptyImage } from "../../../src/metadata/image.ts";
 import { DiskError } from "../../../src/platform/disk.ts";
 import { CrashDisk } from "../../harness/crash_disk.ts";

@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import type { Offset } from "../../../src/core/ids.ts";
 import { emptyImage } from "../../../src/metadata/image.ts";
-import type { MetadataLog } from "../../../src/quorum/metadata_log.ts";
+import type { MetadataLog } from "../../../src/quorum/files/metadata_log.ts";
 import { imageOfLog } from "../../../src/quorum/whole_log.ts";
 import { ManualTime } from "../../harness/log_world.ts";
 

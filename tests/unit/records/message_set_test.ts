@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
-import { encodeUtf8 } from "../../../src/core/bytes.ts";
+import { encodeUtf8 } from "../../../src/core/bytes/bytes.ts";
 import { DecodeError } from "../../../src/core/errors.ts";
-import { toLong } from "../../../src/core/long.ts";
+import { toLong } from "../../../src/core/bytes/long.ts";
 import { BatchCursor, batches, type BatchView, verifyBatch } from "../../../src/records/batch.ts";
 import { BatchBuilder } from "../../../src/records/batch_builder.ts";
 import { compressionName } from "../../../src/records/compression/codec.ts";

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import fc from "fast-check";
-import { ByteWriter } from "../../../src/core/bytes.ts";
+import { ByteWriter } from "../../../src/core/bytes/bytes.ts";
 import { DecodeError } from "../../../src/core/errors.ts";
 import { VarintReader } from "../../../src/records/varint_reader.ts";
 import { fromHex } from "./golden.ts";

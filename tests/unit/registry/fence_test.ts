@@ -1,7 +1,7 @@
 /** The helpers of the fence: who gets one, and what happens when they end or do not start. */
 
 import assert from "node:assert/strict";
-import { encodeUtf8 } from "../../../src/core/utf8.ts";
+import { encodeUtf8 } from "../../../src/core/bytes/utf8.ts";
 import { currentPlatform } from "../../../src/platform/adapters/current.ts";
 import type { ChildProcess } from "../../../src/platform/process.ts";
 import { Fence } from "../../../src/registry/fence/fence.ts";

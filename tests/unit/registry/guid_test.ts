@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { createHash } from "node:crypto";
-import { javaUuid } from "../../../src/core/uuid.ts";
+import { javaUuid } from "../../../src/core/bytes/uuid.ts";
 import { RegistryState } from "../../../src/registry/state.ts";
 import { guidOf } from "../../../src/registry/guid.ts";
 import { decodeRecord, encodeRecord, type StoredSchema } from "../../../src/registry/records.ts";

@@ -1,13 +1,13 @@
 /** A registry whose topic is a list in memory. */
 
-import { encodeUtf8 } from "../../../src/core/bytes.ts";
+import { encodeUtf8 } from "../../../src/core/bytes/bytes.ts";
 import {
   decodeRecord,
   type EncodedRecord,
   encodeRecord,
   type RegistryRecord,
 } from "../../../src/registry/records.ts";
-import type { SentSchema } from "../../../src/registry/sent.ts";
+import type { SentSchema } from "../../../src/registry/changes/sent.ts";
 import { Registry } from "../../../src/registry/registry.ts";
 import { RegistryState } from "../../../src/registry/state.ts";
 import { silentLogger } from "../../../src/core/logger.ts";

@@ -1,7 +1,7 @@
 /** The records of the topic `_schemas`, which other programs may write, too. */
 
 import assert from "node:assert/strict";
-import { encodeUtf8, textOf } from "../../../src/core/bytes.ts";
+import { encodeUtf8, textOf } from "../../../src/core/bytes/bytes.ts";
 import { guidOf } from "../../../src/registry/guid.ts";
 import { decodeRecord, encodeRecord } from "../../../src/registry/records.ts";
 import { RegistryState } from "../../../src/registry/state.ts";

@@ -1,7 +1,7 @@
 // `deno task ok --changed` runs what a change may break, and leaves most tests that run whole nodes to the whole gate.
 
 import assert from "node:assert/strict";
-import { testsOf } from "../../../scripts/changed_tests.ts";
+import { testsOf } from "../../../scripts/testing/changed_tests.ts";
 
 /** Files and what they import; a `type` before the path imports only types. */
 const files: Readonly<Record<string, readonly string[]>> = {

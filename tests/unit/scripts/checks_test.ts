@@ -119,11 +119,11 @@ Deno.test("comparisons that are loose when they are imported by name are found",
 });
 
 Deno.test("runtime APIs are allowed in the adapters and outside src only", () => {
-  assert.ok(isSeam("src/platform/adapters/deno.ts"));
+  assert.ok(isSeam("src/platform/adapters/deno/deno.ts"));
   assert.ok(isSeam("main.ts"));
-  assert.ok(isSeam("tests/unit/core/heap_test.ts"));
-  assert.ok(!isSeam("src/platform/memory_network.ts"));
-  assert.ok(!isSeam("src/broker/partition.ts"));
+  assert.ok(isSeam("tests/unit/core/collections/heap_test.ts"));
+  assert.ok(!isSeam("src/platform/network/memory_network.ts"));
+  assert.ok(!isSeam("src/broker/replica/partition.ts"));
 });
 
 Deno.test("an import against the layer table is found, in every form of import", () => {
@@ -153,7 +153,7 @@ const imported = (from: string, to: string) => ({ from, to, at: from, typeOnly: 
 Deno.test("src cannot import what does not ship, and main.ts imports the CLI and the adapters only", () => {
   assert.match(importProblem(imported("src/core/a.ts", "tests/harness/b.ts")) ?? "", /does not ship/);
   assert.match(
-    importProblem(imported("main.ts", "src/broker/partition.ts")) ?? "",
+    importProblem(imported("main.ts", "src/broker/replica/partition.ts")) ?? "",
     /only the CLI and the adapters/,
   );
   assert.equal(importProblem(imported("main.ts", "src/cli/main.ts")), null);
@@ -169,7 +169,7 @@ Deno.test("commands share code through src/cli/shared, not through their folders
 });
 
 Deno.test("only the CLI may import the adapters", () => {
-  const adapters = "src/platform/adapters/deno.ts";
+  const adapters = "src/platform/adapters/deno/deno.ts";
   assert.equal(importProblem(imported("src/cli/main.ts", adapters)), null);
   assert.match(
     importProblem(imported("src/node/node.ts", adapters)) ?? "",
@@ -222,7 +222,7 @@ Deno.test("handlers import nothing from each other", () => {
     /imports another one/,
   );
   assert.equal(importProblem(imported("src/broker/handlers/index.ts", produce)), null);
-  assert.equal(importProblem(imported(produce, "src/broker/partition.ts")), null);
+  assert.equal(importProblem(imported(produce, "src/broker/replica/partition.ts")), null);
 });
 
 Deno.test("the layer table itself has no cycle, and broker and controller do not know each other", () => {

@@ -6,7 +6,7 @@ import deno from "../../../deno.json" with { type: "json" };
 import npm from "../../../package.json" with { type: "json" };
 
 const source = new URL("../../../src/", import.meta.url);
-/** Bundled into the program by scripts/build_dashboard.ts. */
+/** Bundled into the program by scripts/generate/dashboard.ts. */
 const BUNDLED = "http/dashboard/client";
 
 function* sourceFiles(folder: URL): Generator<URL> {

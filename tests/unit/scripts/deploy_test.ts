@@ -8,7 +8,7 @@ import { loadSettings } from "../../../src/cli/shared/node/settings.ts";
 import { parseOptions } from "../../../src/cli/parse.ts";
 import type { BrokerConfig } from "../../../src/config/broker_config.ts";
 import { VERSION } from "../../../src/core/version.ts";
-import { configuredListeners, controllerListener } from "../../../src/node/listeners.ts";
+import { configuredListeners, controllerListener } from "../../../src/node/listeners/listeners.ts";
 import { FakeProcess, platformWith } from "../cli/fake_process.ts";
 
 const read = (name: string) =>

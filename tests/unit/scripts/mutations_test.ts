@@ -4,8 +4,8 @@ import assert from "node:assert/strict";
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { type Mutation, mutations } from "../../../scripts/mutations.ts";
-import { PlantedCode } from "../../../scripts/planted_code.ts";
+import { type Mutation, mutations } from "../../../scripts/mutations/mutations.ts";
+import { PlantedCode } from "../../../scripts/mutations/planted_code.ts";
 
 Deno.test("each planted bug changes one place", () => {
   const code = new PlantedCode(new URL("../../../", import.meta.url).pathname);

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { lotsOf, parseSummary, summaryLine } from "../../../scripts/run_tests.ts";
+import { lotsOf, parseSummary, summaryLine } from "../../../scripts/testing/run_tests.ts";
 
 Deno.test("the counts are those of the reporter's last line", () => {
   const output = [

@@ -1,7 +1,7 @@
 /** Seeds that are shared among processes. */
 
 import assert from "node:assert/strict";
-import { type SeedOutcome, shareSeeds } from "../../../scripts/simulation_jobs.ts";
+import { type SeedOutcome, shareSeeds } from "../../../scripts/simulation/simulation_jobs.ts";
 
 Deno.test("a seed that takes too long fails by its number, and the next one gets a new process", async () => {
   const seeds = [1, 2];

@@ -2,18 +2,18 @@
 
 import assert from "node:assert/strict";
 import { Buffer } from "node:buffer";
-import { ByteReader, ByteWriter } from "../../../src/core/bytes.ts";
+import { ByteReader, ByteWriter } from "../../../src/core/bytes/bytes.ts";
 import { BoundedLog } from "../../../src/core/bounded_log.ts";
 import { silentLogger } from "../../../src/core/logger.ts";
 import { Prng } from "../../../src/core/prng.ts";
-import { denoPlatform } from "../../../src/platform/adapters/deno.ts";
-import type { Connection } from "../../../src/platform/network.ts";
+import { denoPlatform } from "../../../src/platform/adapters/deno/deno.ts";
+import type { Connection } from "../../../src/platform/network/network.ts";
 import { codecOf, isFlexible } from "../../../src/protocol/codec.ts";
 import { requestHeader } from "../../../src/protocol/header.ts";
 import { produce } from "../../../src/protocol/messages/00_produce.ts";
-import { BufferPool } from "../../../src/server/buffer_pool.ts";
-import { ServerConnection } from "../../../src/server/connection.ts";
-import { handler, NO_RESPONSE, Registry } from "../../../src/server/registry.ts";
+import { BufferPool } from "../../../src/server/connection/buffer_pool.ts";
+import { ServerConnection } from "../../../src/server/connection/connection.ts";
+import { handler, HandlerTable, NO_RESPONSE } from "../../../src/server/handlers.ts";
 import { ServerStats } from "../../../src/server/stats.ts";
 
 function produceFrame(correlationId: number, records: Uint8Array, acks = 0): Uint8Array {
@@ -64,9 +64,9 @@ function arriving(bytes: Uint8Array, prng: Prng): Connection {
   return connection as Connection;
 }
 
-function connectionTo(stream: Connection, handlers: Registry): ServerConnection {
+function connectionTo(stream: Connection, handlers: HandlerTable): ServerConnection {
   return new ServerConnection(stream, { id: 1, listener: "TEST" }, {
-    registry: handlers,
+    apis: handlers,
     login: null,
     refusals: new BoundedLog(silentLogger, () => 0, { maxPerSecond: 1 }),
     clock: denoPlatform().clock,
@@ -99,10 +99,10 @@ Deno.test("more requests in one piece than may be in flight are answered in orde
       },
     };
     const response = { responses: [] };
-    const registry = new Registry([
+    const apis = new HandlerTable([
       handler(produce, () => prng.next() < 0.7 ? response : Promise.resolve(response)),
     ]);
-    await connectionTo(stream, registry).run();
+    await connectionTo(stream, apis).run();
     const answers = new ByteReader(sent.toBytes());
     const correlationIds: number[] = [];
     while (answers.remaining > 0) {
@@ -124,13 +124,13 @@ Deno.test("frames of all sizes are handled whole and in order, however they come
     const frames = new ByteWriter();
     sent.forEach((records, index) => frames.writeRaw(produceFrame(index, records)));
     const received: Uint8Array[] = [];
-    const registry = new Registry([
+    const apis = new HandlerTable([
       handler(produce, ({ topicData }, { correlationId }) => {
         received[correlationId] = topicData[0]!.partitionData[0]!.records!.slice();
         return NO_RESPONSE;
       }),
     ]);
-    const connection = connectionTo(arriving(frames.toBytes(), prng), registry);
+    const connection = connectionTo(arriving(frames.toBytes(), prng), apis);
     await connection.run();
     assert.deepEqual(received.map((records) => records.length), sent.map((records) => records.length));
     assert.equal(received.every((records, index) => Buffer.compare(records, sent[index]!) === 0), true);

@@ -1,7 +1,7 @@
 /** A server that stops lets a client end its login: some take a connection that closes during it for a refusal. */
 
 import assert from "node:assert/strict";
-import type { Connection } from "../../../src/platform/network.ts";
+import type { Connection } from "../../../src/platform/network/network.ts";
 import { saslHandshake } from "../../../src/protocol/messages/17_sasl_handshake.ts";
 import { saslAuthenticate } from "../../../src/protocol/messages/36_sasl_authenticate.ts";
 import { startLoginServer } from "../../harness/login_server.ts";

@@ -1,16 +1,16 @@
 /** Requests that name thousands of things are decoded in slices, and still take effect in the order they came in. */
 
 import assert from "node:assert/strict";
-import { ByteWriter } from "../../../src/core/bytes.ts";
+import { ByteWriter } from "../../../src/core/bytes/bytes.ts";
 import { silentLogger } from "../../../src/core/logger.ts";
-import { denoPlatform } from "../../../src/platform/adapters/deno.ts";
-import { MemoryNetwork } from "../../../src/platform/memory_network.ts";
+import { denoPlatform } from "../../../src/platform/adapters/deno/deno.ts";
+import { MemoryNetwork } from "../../../src/platform/network/memory_network.ts";
 import { codecOf } from "../../../src/protocol/codec.ts";
 import { requestHeader } from "../../../src/protocol/header.ts";
 import { produce, type ProduceRequest } from "../../../src/protocol/messages/00_produce.ts";
 import { heartbeat } from "../../../src/protocol/messages/12_heartbeat.ts";
 import type { Api } from "../../../src/protocol/schema.ts";
-import { handler, NO_RESPONSE, Registry } from "../../../src/server/registry.ts";
+import { handler, HandlerTable, NO_RESPONSE } from "../../../src/server/handlers.ts";
 import { Server } from "../../../src/server/server.ts";
 import { until } from "../../harness/eventually.ts";
 
@@ -73,7 +73,7 @@ Deno.test("others are served while a long request is decoded; what is behind it 
   const address = server.bind("TEST", { host: "memory", port: 0 });
   server.serve(
     "TEST",
-    new Registry([
+    new HandlerTable([
       handler(heartbeat, ({ memberId }) => {
         seen.push(memberId);
         return { errorCode: 0 };

@@ -1,15 +1,15 @@
 /** Many clients at once do not keep the others waiting for all of them. */
 
 import assert from "node:assert/strict";
-import { ByteWriter } from "../../../src/core/bytes.ts";
+import { ByteWriter } from "../../../src/core/bytes/bytes.ts";
 import { silentLogger } from "../../../src/core/logger.ts";
-import { denoPlatform } from "../../../src/platform/adapters/deno.ts";
-import { MemoryNetwork } from "../../../src/platform/memory_network.ts";
+import { denoPlatform } from "../../../src/platform/adapters/deno/deno.ts";
+import { MemoryNetwork } from "../../../src/platform/network/memory_network.ts";
 import { codecOf } from "../../../src/protocol/codec.ts";
 import { requestHeader } from "../../../src/protocol/header.ts";
 import { saslAuthenticate } from "../../../src/protocol/messages/36_sasl_authenticate.ts";
-import { registryWithApiVersions } from "../../../src/server/api_versions.ts";
-import { handler, Registry } from "../../../src/server/registry.ts";
+import { handlerTable } from "../../../src/server/shared_apis/api_versions.ts";
+import { handler, HandlerTable } from "../../../src/server/handlers.ts";
 import { Server } from "../../../src/server/server.ts";
 import { turnsByHand } from "../../harness/turns_by_hand.ts";
 
@@ -42,7 +42,7 @@ const arrival = () => new Promise((resolve) => setTimeout(resolve, 0));
 Deno.test("clients that leave at once are closed a few a turn", async () => {
   const { server, network, turns, address } = serverByHand();
   const features = () => ({ supported: [], finalized: new Map<string, number>(), finalizedEpoch: -1 });
-  server.serve("TEST", registryWithApiVersions([], features, { clusterId: "here", nodeId: 1 }));
+  server.serve("TEST", handlerTable([], features, { clusterId: "here", nodeId: 1 }));
   const clients = await Promise.all(Array.from({ length: 10 }, () => network.connect(address)));
   while (turns.waiting.length > 0) await turns.next();
   const open = [server.stats.connectionsOpen];
@@ -80,7 +80,7 @@ Deno.test("a small request goes before the large ones that wait for a turn", asy
     time.nowMs += 10;
     return { errorCode: 0, errorMessage: null, authBytes: new Uint8Array(0) };
   });
-  server.serve("TEST", new Registry([answer]));
+  server.serve("TEST", new HandlerTable([answer]));
   const clients = await Promise.all(Array.from({ length: 20 }, () => network.connect(address)));
   for (const client of clients) {
     await client.write(requestOf(0));

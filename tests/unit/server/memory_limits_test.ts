@@ -3,12 +3,12 @@
 import assert from "node:assert/strict";
 import { BoundedLog } from "../../../src/core/bounded_log.ts";
 import { silentLogger } from "../../../src/core/logger.ts";
-import type { Connection } from "../../../src/platform/network.ts";
-import { BufferPool } from "../../../src/server/buffer_pool.ts";
-import { ReceiveBuffer } from "../../../src/server/receive_buffer.ts";
-import { RequestMemory, type Sender } from "../../../src/server/request_memory.ts";
-import { type FrameHandler, RequestReader } from "../../../src/server/request_reader.ts";
-import { UnsentAnswers } from "../../../src/server/unsent_answers.ts";
+import type { Connection } from "../../../src/platform/network/network.ts";
+import { BufferPool } from "../../../src/server/connection/buffer_pool.ts";
+import { ReceiveBuffer } from "../../../src/server/connection/receive_buffer.ts";
+import { RequestMemory, type Sender } from "../../../src/server/limits/request_memory.ts";
+import { type FrameHandler, RequestReader } from "../../../src/server/connection/request_reader.ts";
+import { UnsentAnswers } from "../../../src/server/limits/unsent_answers.ts";
 import { ManualTime } from "../../harness/log_world.ts";
 
 const MIB = 1024 * 1024;

@@ -1,11 +1,11 @@
 /** The server as a client sees it: framing, order, limits, back-pressure, refusal and drain, over memory. */
 
 import assert from "node:assert/strict";
-import { ByteReader, ByteWriter } from "../../../src/core/bytes.ts";
+import { ByteReader, ByteWriter } from "../../../src/core/bytes/bytes.ts";
 import { silentLogger } from "../../../src/core/logger.ts";
-import { MemoryNetwork } from "../../../src/platform/memory_network.ts";
-import type { Connection } from "../../../src/platform/network.ts";
-import { denoPlatform } from "../../../src/platform/adapters/deno.ts";
+import { MemoryNetwork } from "../../../src/platform/network/memory_network.ts";
+import type { Connection } from "../../../src/platform/network/network.ts";
+import { denoPlatform } from "../../../src/platform/adapters/deno/deno.ts";
 import { codecOf, isFlexible } from "../../../src/protocol/codec.ts";
 import { ErrorCode } from "../../../src/protocol/error_codes.ts";
 import { requestHeader } from "../../../src/protocol/header.ts";
@@ -15,8 +15,8 @@ import { listGroups } from "../../../src/protocol/messages/16_list_groups.ts";
 import { leaveGroup } from "../../../src/protocol/messages/13_leave_group.ts";
 import { heartbeat } from "../../../src/protocol/messages/12_heartbeat.ts";
 import type { Api } from "../../../src/protocol/schema.ts";
-import { registryWithApiVersions } from "../../../src/server/api_versions.ts";
-import { type Handler, handler, NO_RESPONSE } from "../../../src/server/registry.ts";
+import { handlerTable } from "../../../src/server/shared_apis/api_versions.ts";
+import { type Handler, handler, NO_RESPONSE } from "../../../src/server/handlers.ts";
 import { Server, type ServerLimits } from "../../../src/server/server.ts";
 import { until } from "../../harness/eventually.ts";
 
@@ -45,7 +45,7 @@ async function withServer(
     limits: { ...limits, ...changed },
   });
   const address = server.bind("TEST", { host: "memory", port: 0 });
-  server.serve("TEST", registryWithApiVersions(handlers, noFeatures, { clusterId: "here", nodeId: 1 }));
+  server.serve("TEST", handlerTable(handlers, noFeatures, { clusterId: "here", nodeId: 1 }));
   try {
     await task(() => network.connect(address), server);
   } finally {

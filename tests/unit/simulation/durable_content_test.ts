@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
-import { changeNames, Directory } from "../../../src/simulation/disk/directory.ts";
-import { FileContent } from "../../../src/simulation/disk/file_content.ts";
+import { changeNames, Directory } from "../../simulator/disk/directory.ts";
+import { FileContent } from "../../simulator/disk/file_content.ts";
 
 Deno.test("what is durable of a file is what was there at its last sync, whatever was written and cut since", () => {
   const file = new FileContent();

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { FrameSplitter } from "../../../src/simulation/network/frame_splitter.ts";
+import { FrameSplitter } from "../../simulator/network/frame_splitter.ts";
 
 function frame(...bytes: number[]): number[] {
   return [0, 0, 0, bytes.length, ...bytes];

@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { emptyImage, type MetadataImage, type TopicImage } from "../../../src/metadata/image.ts";
 import { PersistentMap } from "../../../src/metadata/persistent_map.ts";
-import { differenceOf } from "../../../src/simulation/checks/image_differences.ts";
-import { isAlike } from "../../../src/simulation/checks/likeness.ts";
+import { differenceOf } from "../../simulator/checks/metadata/image_differences.ts";
+import { isAlike } from "../../simulator/checks/likeness.ts";
 
 /** An image with one topic of one partition, and one config; each call makes all of it anew. */
 function image({ leader = 1, retention = "1" } = {}): MetadataImage {

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
-import type { Partition } from "../../../src/broker/partition.ts";
-import { MinIsrCheck } from "../../../src/simulation/checks/min_isr_check.ts";
-import { Findings } from "../../../src/simulation/findings.ts";
+import type { Partition } from "../../../src/broker/replica/partition.ts";
+import { MinIsrCheck } from "../../simulator/checks/min_isr_check.ts";
+import { Findings } from "../../simulator/findings.ts";
 
 /** A leader with one of two replicas in sync, where `min.insync.replicas` is 2. */
 const leader = {

@@ -1,11 +1,11 @@
 /** Asynchronous steps: several records wait at a time, and go on in their order. */
 
 import assert from "node:assert/strict";
-import { decodeUtf8, encodeUtf8 } from "../../../src/core/bytes.ts";
+import { decodeUtf8, encodeUtf8 } from "../../../src/core/bytes/bytes.ts";
 import { stream } from "../../../src/stream/index.ts";
-import { declared } from "../../../src/stream/program.ts";
-import { topologyOf } from "../../../src/stream/subtopologies.ts";
-import { type Failure, Task } from "../../../src/stream/task.ts";
+import { declared } from "../../../src/stream/graph/program.ts";
+import { topologyOf } from "../../../src/stream/graph/subtopologies.ts";
+import { type Failure, Task } from "../../../src/stream/task/task.ts";
 
 /** A service that answers when it is told to. */
 class Service {

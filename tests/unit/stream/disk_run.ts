@@ -2,9 +2,9 @@
 
 import { sqliteDatabases } from "../../../src/platform/adapters/sqlite.ts";
 import type { Database } from "../../../src/platform/database.ts";
-import { StateMemory } from "../../../src/stream/stores/memory.ts";
-import { type StateSummary, TaskState } from "../../../src/stream/task_state.ts";
-import type { Subtopology } from "../../../src/stream/topology.ts";
+import { StateMemory } from "../../../src/stream/stores/rows/memory.ts";
+import { type StateSummary, TaskState } from "../../../src/stream/task/task_state.ts";
+import type { Subtopology } from "../../../src/stream/graph/topology.ts";
 import { MovingRun } from "./moving_run.ts";
 
 const CACHE_BYTES = 600;

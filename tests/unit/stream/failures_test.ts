@@ -1,11 +1,11 @@
 /** Code of a program that throws: its record fails, and nothing else is lost. */
 
 import assert from "node:assert/strict";
-import { encodeUtf8 } from "../../../src/core/bytes.ts";
+import { encodeUtf8 } from "../../../src/core/bytes/bytes.ts";
 import { stream, table } from "../../../src/stream/index.ts";
-import { declared } from "../../../src/stream/program.ts";
-import { topologyOf } from "../../../src/stream/subtopologies.ts";
-import { Task } from "../../../src/stream/task.ts";
+import { declared } from "../../../src/stream/graph/program.ts";
+import { topologyOf } from "../../../src/stream/graph/subtopologies.ts";
+import { Task } from "../../../src/stream/task/task.ts";
 import { tolerantRun } from "./tolerant_run.ts";
 
 function accept(value: string): string {

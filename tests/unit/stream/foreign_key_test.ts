@@ -2,9 +2,9 @@
 
 import assert from "node:assert/strict";
 import { stream, table } from "../../../src/stream/index.ts";
-import { declared } from "../../../src/stream/program.ts";
-import { countPartitions } from "../../../src/stream/runtime/partition_counts.ts";
-import { topologyOf } from "../../../src/stream/subtopologies.ts";
+import { declared } from "../../../src/stream/graph/program.ts";
+import { countPartitions } from "../../../src/stream/runtime/topics/partition_counts.ts";
+import { topologyOf } from "../../../src/stream/graph/subtopologies.ts";
 import { tolerantRun } from "./tolerant_run.ts";
 
 interface Order {

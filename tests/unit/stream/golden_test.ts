@@ -1,11 +1,11 @@
 /** What Kafka Streams made of the same records, as scripts/golden/java/CaptureStreams.java recorded it. */
 
 import assert from "node:assert/strict";
-import { decodeUtf8, encodeUtf8, textOf } from "../../../src/core/bytes.ts";
+import { decodeUtf8, encodeUtf8, textOf } from "../../../src/core/bytes/bytes.ts";
 import { LocalRun } from "../../../src/stream/local_run.ts";
-import { declared } from "../../../src/stream/program.ts";
+import { declared } from "../../../src/stream/graph/program.ts";
 import type { SinkRecord } from "../../../src/stream/records.ts";
-import { topologyOf } from "../../../src/stream/subtopologies.ts";
+import { topologyOf } from "../../../src/stream/graph/subtopologies.ts";
 import { DiskRun } from "./disk_run.ts";
 import { goldenCases } from "./golden_cases.ts";
 import { MovingRun } from "./moving_run.ts";

@@ -1,11 +1,11 @@
 /** Runs a topology as LocalRun does, and moves its tasks after each record: they go on from changelogs and marks. */
 
-import { GlobalTables } from "../../../src/stream/global_tables.ts";
+import { GlobalTables } from "../../../src/stream/task/global_tables.ts";
 import type { LocalRunOptions } from "../../../src/stream/local_run.ts";
 import { copyOfRecord, type SourceRecord } from "../../../src/stream/records.ts";
-import { Task } from "../../../src/stream/task.ts";
-import type { TaskState } from "../../../src/stream/task_state.ts";
-import type { Subtopology, Topology } from "../../../src/stream/topology.ts";
+import { Task } from "../../../src/stream/task/task.ts";
+import type { TaskState } from "../../../src/stream/task/task_state.ts";
+import type { Subtopology, Topology } from "../../../src/stream/graph/topology.ts";
 
 interface Running {
   readonly subtopology: Subtopology;

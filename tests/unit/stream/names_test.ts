@@ -2,8 +2,8 @@
 
 import assert from "node:assert/strict";
 import { globalTable, store, stream, table } from "../../../src/stream/index.ts";
-import { declared } from "../../../src/stream/program.ts";
-import { topologyOf } from "../../../src/stream/subtopologies.ts";
+import { declared } from "../../../src/stream/graph/program.ts";
+import { topologyOf } from "../../../src/stream/graph/subtopologies.ts";
 import { tolerantRun } from "./tolerant_run.ts";
 
 async function internalTopics(declare: () => void): Promise<string[]> {

@@ -1,8 +1,8 @@
 /** A single store, as a task would open it. */
 
-import type { StateMemory } from "../../../src/stream/stores/memory.ts";
+import type { StateMemory } from "../../../src/stream/stores/rows/memory.ts";
 import type { Store, StoreSpec } from "../../../src/stream/stores/store.ts";
-import { TaskState } from "../../../src/stream/task_state.ts";
+import { TaskState } from "../../../src/stream/task/task_state.ts";
 
 export function openedStore<S extends Store>(spec: StoreSpec<S>, memory: StateMemory) {
   const state = new TaskState(

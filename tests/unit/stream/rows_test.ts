@@ -2,12 +2,12 @@
 
 import assert from "node:assert/strict";
 import fc from "fast-check";
-import { encodeUtf8 } from "../../../src/core/bytes.ts";
+import { encodeUtf8 } from "../../../src/core/bytes/bytes.ts";
 import { sqliteDatabases } from "../../../src/platform/adapters/sqlite.ts";
 import type { Table } from "../../../src/platform/database.ts";
-import { bytesOfHeld } from "../../../src/stream/stores/cell.ts";
-import { StateMemory } from "../../../src/stream/stores/memory.ts";
-import { Rows } from "../../../src/stream/stores/rows.ts";
+import { bytesOfHeld } from "../../../src/stream/stores/rows/cell.ts";
+import { StateMemory } from "../../../src/stream/stores/rows/memory.ts";
+import { Rows } from "../../../src/stream/stores/rows/rows.ts";
 
 const openDatabase = (await sqliteDatabases())!;
 const text = (bytes: Uint8Array) => new TextDecoder().decode(bytes);

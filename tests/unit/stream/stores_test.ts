@@ -1,17 +1,17 @@
 /** Stores go on elsewhere with what their changelog has, and say so when they are full. */
 
 import assert from "node:assert/strict";
-import { encodeUtf8 } from "../../../src/core/bytes.ts";
+import { encodeUtf8 } from "../../../src/core/bytes/bytes.ts";
 import { stream, table } from "../../../src/stream/index.ts";
-import { declared } from "../../../src/stream/program.ts";
+import { declared } from "../../../src/stream/graph/program.ts";
 import type { SinkRecord } from "../../../src/stream/records.ts";
-import { serdeOf } from "../../../src/stream/serde.ts";
-import { StateMemory, StateMemoryError } from "../../../src/stream/stores/memory.ts";
+import { serdeOf } from "../../../src/stream/serdes/serde.ts";
+import { StateMemory, StateMemoryError } from "../../../src/stream/stores/rows/memory.ts";
 import { subscriptionStore } from "../../../src/stream/stores/subscription_store.ts";
 import { timeStore } from "../../../src/stream/stores/time_store.ts";
-import { topologyOf } from "../../../src/stream/subtopologies.ts";
-import { Task } from "../../../src/stream/task.ts";
-import { TaskState } from "../../../src/stream/task_state.ts";
+import { topologyOf } from "../../../src/stream/graph/subtopologies.ts";
+import { Task } from "../../../src/stream/task/task.ts";
+import { TaskState } from "../../../src/stream/task/task_state.ts";
 import { openedStore } from "./opened_store.ts";
 
 interface Run {

@@ -1,11 +1,11 @@
 /** Runs a program as with a dead-letter topic: it goes on after records that fail. */
 
-import { encodeUtf8, textOf } from "../../../src/core/bytes.ts";
+import { encodeUtf8, textOf } from "../../../src/core/bytes/bytes.ts";
 import { LocalRun } from "../../../src/stream/local_run.ts";
-import { declared } from "../../../src/stream/program.ts";
+import { declared } from "../../../src/stream/graph/program.ts";
 import type { SinkRecord } from "../../../src/stream/records.ts";
-import { topologyOf } from "../../../src/stream/subtopologies.ts";
-import type { Failure } from "../../../src/stream/task.ts";
+import { topologyOf } from "../../../src/stream/graph/subtopologies.ts";
+import type { Failure } from "../../../src/stream/task/task.ts";
 
 export interface TolerantRun {
   /** Gives the program a record of JSON with a key of text. */

@@ -5,8 +5,8 @@ import type { PartitionLog } from "../../../src/log/partition_log.ts";
 import { txnMarkerBatch } from "../../../src/records/txn_marker.ts";
 import { CrashDisk } from "../../harness/crash_disk.ts";
 import { appended, batchOf, bytesOf } from "../../harness/log_world.ts";
-import { FolderStore } from "../../../src/tier/folder_store.ts";
-import { StretchLoader } from "../../../src/tier/stretch_loader.ts";
+import { FolderStore } from "../../../src/tier/store/folder_store.ts";
+import { StretchLoader } from "../../../src/tier/read/stretch_loader.ts";
 import { fillLog, logOf, partition, tierOn, work } from "../../harness/tier_world.ts";
 
 const producer = { producerId: 7, producerEpoch: 0 };

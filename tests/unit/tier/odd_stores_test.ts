@@ -2,10 +2,10 @@
 
 import assert from "node:assert/strict";
 import { DecodeError } from "../../../src/core/errors.ts";
-import { FolderStore } from "../../../src/tier/folder_store.ts";
-import { LOG, MANIFEST } from "../../../src/tier/object_keys.ts";
-import { type ObjectStore, StoreError } from "../../../src/tier/object_store.ts";
-import { StoreLayer } from "../../../src/tier/store_layer.ts";
+import { FolderStore } from "../../../src/tier/store/folder_store.ts";
+import { LOG, MANIFEST } from "../../../src/tier/catalogue/object_keys.ts";
+import { type ObjectStore, StoreError } from "../../../src/tier/store/object_store.ts";
+import { StoreLayer } from "../../../src/tier/store/store_layer.ts";
 import { TIER_TIMES } from "../../../src/tier/tier_times.ts";
 import { CrashDisk } from "../../harness/crash_disk.ts";
 import {

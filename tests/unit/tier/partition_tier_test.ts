@@ -5,7 +5,7 @@ import { Prng } from "../../../src/core/prng.ts";
 import type { PartitionLog } from "../../../src/log/partition_log.ts";
 import { DiskError } from "../../../src/platform/disk.ts";
 import { batches } from "../../../src/records/batch.ts";
-import { StoreError } from "../../../src/tier/object_store.ts";
+import { StoreError } from "../../../src/tier/store/object_store.ts";
 import type { PartitionTier } from "../../../src/tier/partition_tier.ts";
 import { CrashDisk } from "../../harness/crash_disk.ts";
 import { until } from "../../harness/eventually.ts";

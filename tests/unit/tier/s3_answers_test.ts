@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { systemRandom } from "../../../src/platform/adapters/system_random.ts";
 import type { Http } from "../../../src/platform/http.ts";
-import { contentOf } from "../../../src/tier/object_store.ts";
+import { contentOf } from "../../../src/tier/store/object_store.ts";
 import { S3Client } from "../../../src/tier/s3/s3_client.ts";
 import { S3Store } from "../../../src/tier/s3/s3_store.ts";
 import { RestlessTime } from "../../harness/log_world.ts";

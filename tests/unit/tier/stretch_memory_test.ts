@@ -2,14 +2,14 @@
 
 import assert from "node:assert/strict";
 import { setBaseOffset, verifyBatch } from "../../../src/records/batch.ts";
-import { crc32c } from "../../../src/records/crc32c.ts";
-import { CachedStore } from "../../../src/tier/cached_store.ts";
-import { FolderStore } from "../../../src/tier/folder_store.ts";
+import { crc32c } from "../../../src/records/checksums/crc32c.ts";
+import { CachedStore } from "../../../src/tier/store/cached_store.ts";
+import { FolderStore } from "../../../src/tier/store/folder_store.ts";
 import type { PartitionTier } from "../../../src/tier/partition_tier.ts";
-import { ReadCache } from "../../../src/tier/read_cache.ts";
-import { Stretch } from "../../../src/tier/stretch.ts";
-import { LONG_STRETCH_BYTES, type StretchLoader } from "../../../src/tier/stretch_loader.ts";
-import { type TieredBatches, TieredReads } from "../../../src/tier/tiered_reads.ts";
+import { ReadCache } from "../../../src/tier/store/read_cache.ts";
+import { Stretch } from "../../../src/tier/read/stretch.ts";
+import { LONG_STRETCH_BYTES, type StretchLoader } from "../../../src/tier/read/stretch_loader.ts";
+import { type TieredBatches, TieredReads } from "../../../src/tier/read/tiered_reads.ts";
 import { CrashDisk } from "../../harness/crash_disk.ts";
 import { until } from "../../harness/eventually.ts";
 import { appended, batchOf } from "../../harness/log_world.ts";

@@ -7,7 +7,7 @@ import { produce } from "../../../../src/protocol/messages/00_produce.ts";
 import { BatchBuilder } from "../../../../src/records/batch_builder.ts";
 import { requestFrame } from "../../load.ts";
 import type { FigureName, Figures } from "../figures.ts";
-import { freePort } from "../../../free_ports.ts";
+import { freePort } from "../../../testing/free_ports.ts";
 import type { Peer, PeerProcess } from "../peer.ts";
 import { decodeAnswer, exchange, untilProduced } from "../probe.ts";
 import { residentBytes, sleep } from "../process.ts";

@@ -2,7 +2,7 @@
 
 import { issue, makeAuthority } from "../../../../src/security/certificates/issue.ts";
 import type { Figures } from "../figures.ts";
-import { freePort } from "../../../free_ports.ts";
+import { freePort } from "../../../testing/free_ports.ts";
 import type { Peer } from "../peer.ts";
 import { untilProduced } from "../probe.ts";
 import type { Bench, Target, Workload } from "../workload.ts";

@@ -1,6 +1,6 @@
 /** Control records: the markers that end transactions, and what KRaft writes into the metadata log. */
 
-import { ByteReader } from "../../../core/bytes.ts";
+import { ByteReader } from "../../../core/bytes/bytes.ts";
 import { DecodeError } from "../../../core/errors.ts";
 import { codecOf } from "../../../protocol/codec.ts";
 import * as control from "../../../protocol/records/control.ts";

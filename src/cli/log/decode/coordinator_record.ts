@@ -1,6 +1,6 @@
 /** The format of all coordinators' records: a key with the record type, and a versioned value. */
 
-import { ByteReader } from "../../../core/bytes.ts";
+import { ByteReader } from "../../../core/bytes/bytes.ts";
 import { DecodeError } from "../../../core/errors.ts";
 import { codecOf } from "../../../protocol/codec.ts";
 import type { Message } from "../../../protocol/schema.ts";

@@ -1,6 +1,6 @@
 /** Picks the decoder for the records of one of Kafka's internal topics. */
 
-import type { TopicPartition } from "../../../log/file_names.ts";
+import type { TopicPartition } from "../../../log/files/file_names.ts";
 import type { Decoded } from "./coordinator_record.ts";
 
 /** Decodes a record. Throws DecodeError for an invalid one. */

@@ -1,6 +1,6 @@
 /** Records of `__cluster_metadata` (KIP-631): they have no key, and the value contains its type and version. */
 
-import { ByteReader } from "../../../core/bytes.ts";
+import { ByteReader } from "../../../core/bytes/bytes.ts";
 import { decodeMetadataRecord } from "../../../metadata/record_codec.ts";
 import type { Decoded } from "./coordinator_record.ts";
 

@@ -12,7 +12,7 @@ import {
   string,
   toggle,
   withDefault,
-} from "../../options.ts";
+} from "../../shared/values/options.ts";
 
 const flags = {
   files: someArguments(

@@ -1,6 +1,6 @@
 /** Dumps the files of a data directory, each kind in its way. */
 
-import { withCommas } from "../../../core/amounts.ts";
+import { withCommas } from "../../../core/text/amounts.ts";
 import { DecodeError, messageOf } from "../../../core/errors.ts";
 import type { KnownFile } from "../../../log/inspect/file_kind.ts";
 import {

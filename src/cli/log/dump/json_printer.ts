@@ -1,6 +1,6 @@
 /** Prints a dump for programs: one JSON object a line. */
 
-import { toBase64 } from "../../../core/base64.ts";
+import { toBase64 } from "../../../core/bytes/base64.ts";
 import { compressionName } from "../../../records/compression/codec.ts";
 import type { KnownFile } from "../../../log/inspect/file_kind.ts";
 import type { BatchView } from "../../../records/batch.ts";

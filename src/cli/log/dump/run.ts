@@ -3,7 +3,7 @@
 import { UsageError } from "../../../core/errors.ts";
 import { type KnownFile, knownFile } from "../../../log/inspect/file_kind.ts";
 import { type CliContext, ExitCode, say, sayLine } from "../../context.ts";
-import { styleFor } from "../../style.ts";
+import { styleFor } from "../../shared/terminal/style.ts";
 import { decoderFor } from "../decode/decoder.ts";
 import { TextOutput } from "../text_output.ts";
 import { dumpBatches } from "./batches.ts";

@@ -1,9 +1,9 @@
 /** Bytes, times and structures as people read them. */
 
-import { textOf } from "../../../core/bytes.ts";
-import { toHex } from "../../../core/hex.ts";
-import type { Long } from "../../../core/long.ts";
-import { visible } from "../../../core/visible.ts";
+import { textOf } from "../../../core/bytes/bytes.ts";
+import { toHex } from "../../../core/bytes/hex.ts";
+import type { Long } from "../../../core/bytes/long.ts";
+import { visible } from "../../../core/text/visible.ts";
 
 /** How many bytes of something that is not text are shown. */
 const SHOWN_BYTES = 32;

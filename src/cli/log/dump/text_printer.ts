@@ -1,12 +1,12 @@
 /** Prints a dump for people: a line for each thing, cut to the width of a terminal. */
 
-import { withCommas } from "../../../core/amounts.ts";
-import type { Long } from "../../../core/long.ts";
+import { withCommas } from "../../../core/text/amounts.ts";
+import type { Long } from "../../../core/bytes/long.ts";
 import { compressionName } from "../../../records/compression/codec.ts";
 import type { KnownFile } from "../../../log/inspect/file_kind.ts";
 import { type BatchView, NO_PRODUCER_ID } from "../../../records/batch.ts";
 import type { KafkaRecord } from "../../../records/record.ts";
-import type { Style } from "../../style.ts";
+import type { Style } from "../../shared/terminal/style.ts";
 import type { Decoded } from "../decode/coordinator_record.ts";
 import type { DumpPrinter, EntryFields, Extent } from "./printer.ts";
 import { fitted, shownBytes, shownTime, shownValue } from "./text.ts";

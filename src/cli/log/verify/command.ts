@@ -1,8 +1,8 @@
 /** `sluice log verify`: its flags. */
 
 import { defineCommand, type ValuesOf } from "../../command.ts";
-import { argument, message, string, toggle } from "../../options.ts";
-import { storeFlags } from "../../store_access.ts";
+import { argument, message, string, toggle } from "../../shared/values/options.ts";
+import { storeFlags } from "../../shared/connection/store_access.ts";
 import { rawOutputFlags } from "../flags.ts";
 
 const flags = {

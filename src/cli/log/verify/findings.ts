@@ -1,10 +1,10 @@
 /** Prints the findings of a verification and a summary. */
 
-import { humanBytes, withCommas } from "../../../core/amounts.ts";
+import { humanBytes, withCommas } from "../../../core/text/amounts.ts";
 import { type Finding, VerifyReport } from "../../../log/inspect/finding.ts";
 import { type CliContext, ExitCode } from "../../context.ts";
-import { showProgress } from "../../progress.ts";
-import { type Style, styleFor } from "../../style.ts";
+import { showProgress } from "../../shared/terminal/progress.ts";
+import { type Style, styleFor } from "../../shared/terminal/style.ts";
 import { TextOutput } from "../text_output.ts";
 import type { VerifyCommandOptions } from "./command.ts";
 

@@ -3,7 +3,7 @@
 import { UsageError } from "../../../core/errors.ts";
 import { planStore, verifyStore } from "../../../tier/inspect/verify_store.ts";
 import type { CliContext } from "../../context.ts";
-import { openStoreAt } from "../../store_access.ts";
+import { openStoreAt } from "../../shared/connection/store_access.ts";
 import type { VerifyCommandOptions } from "./command.ts";
 import { reportOn } from "./findings.ts";
 

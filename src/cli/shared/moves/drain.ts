@@ -1,9 +1,9 @@
 /** Moves all replicas away from a broker. */
 
 import { drainPlan } from "../../../admin/brokers.ts";
-import { type BalanceFacts, balanceFacts } from "../../../client/admin/balance_input.ts";
+import { type BalanceFacts, balanceFacts } from "../../../client/admin/moves/balance_input.ts";
 import { cordonBroker } from "../../../client/admin/brokers.ts";
-import { listReassignments } from "../../../client/admin/reassignments.ts";
+import { listReassignments } from "../../../client/admin/moves/reassignments.ts";
 import type { Cluster } from "../../../client/cluster.ts";
 import { mustSucceed } from "../../../client/errors.ts";
 import { keyOf } from "../../../client/group/topic_partitions.ts";
@@ -11,7 +11,7 @@ import type { TopicPartition } from "../../../client/leaders.ts";
 import type { ValuesOf } from "../../command.ts";
 import { type CliContext, ExitCode } from "../../context.ts";
 import { CommandError } from "../../exit.ts";
-import { argument, integer, message, toggle } from "../../options.ts";
+import { argument, integer, message, toggle } from "../values/options.ts";
 import { moveFlags } from "./flags.ts";
 import { checkBrokers, movePartitions, waitForMoves } from "./move_partitions.ts";
 import { type Move, movesOfPlan } from "./moves.ts";

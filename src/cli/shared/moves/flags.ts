@@ -2,7 +2,7 @@
 
 import { parseSize } from "../../../config/units.ts";
 import { UsageError } from "../../../core/errors.ts";
-import { message, option, optional, toggle, valueOf } from "../../options.ts";
+import { message, option, optional, toggle, valueOf } from "../values/options.ts";
 
 /** `50MiB`, `1GB`, or plain bytes, each second. */
 export function parseRate(text: string): number {

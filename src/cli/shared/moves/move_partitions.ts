@@ -3,20 +3,20 @@
 import type { Outcome } from "../../../client/admin/call.ts";
 import { describeLogDirs, replicasByBroker } from "../../../client/admin/cluster.ts";
 import { progressOf, type ReassignmentProgress } from "../../../client/admin/overview.ts";
-import { alterReassignments, listReassignments } from "../../../client/admin/reassignments.ts";
+import { alterReassignments, listReassignments } from "../../../client/admin/moves/reassignments.ts";
 import {
   removeThrottle,
   setThrottle,
   type ThrottledMove,
   throttledTopics,
-} from "../../../client/admin/throttle.ts";
+} from "../../../client/admin/moves/throttle.ts";
 import { listTopics } from "../../../client/admin/topics.ts";
 import type { Cluster } from "../../../client/cluster.ts";
 import { mustSucceed } from "../../../client/errors.ts";
 import { keyOf } from "../../../client/group/topic_partitions.ts";
 import type { TopicPartition } from "../../../client/leaders.ts";
-import { humanBytes } from "../../../core/amounts.ts";
-import { sum } from "../../../core/lists.ts";
+import { humanBytes } from "../../../core/text/amounts.ts";
+import { sum } from "../../../core/collections/lists.ts";
 import type { ValuesOf } from "../../command.ts";
 import { type CliContext, ExitCode } from "../../context.ts";
 import { CommandError } from "../../exit.ts";

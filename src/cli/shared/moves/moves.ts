@@ -1,16 +1,16 @@
 /** Moves of replicas as people write them and as commands show them before they are done. */
 
 import { addedReplicas, type PartitionMove } from "../../../placement/balance_plan.ts";
-import type { ReplicasWanted } from "../../../client/admin/reassignments.ts";
-import type { DirectoryWanted } from "../../../client/admin/disk_moves.ts";
+import type { ReplicasWanted } from "../../../client/admin/moves/reassignments.ts";
+import type { DirectoryWanted } from "../../../client/admin/moves/disk_moves.ts";
 import type { ReplicaSize } from "../../../client/admin/cluster.ts";
 import type { TopicMetadata } from "../../../client/cluster.ts";
-import { humanBytes } from "../../../core/amounts.ts";
+import { humanBytes } from "../../../core/text/amounts.ts";
 import { UsageError } from "../../../core/errors.ts";
 import { type CliContext, tell } from "../../context.ts";
 import { CommandError } from "../../exit.ts";
-import { valueOf } from "../../options.ts";
-import { counted, printResult, sizeCell } from "../../output.ts";
+import { valueOf } from "../values/options.ts";
+import { counted, printResult, sizeCell } from "../terminal/output.ts";
 
 /** A partition, where it is now and where it is to be. */
 export interface Move extends ReplicasWanted {

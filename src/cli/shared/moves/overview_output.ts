@@ -7,11 +7,11 @@ import type {
   Totals,
 } from "../../../client/admin/overview.ts";
 import type { QuorumReplica } from "../../../client/admin/quorum.ts";
-import { humanBytes } from "../../../core/amounts.ts";
+import { humanBytes } from "../../../core/text/amounts.ts";
 import { type CliContext, print } from "../../context.ts";
-import { type Cell, counted, printTable, sizeCell, tableOf } from "../../output.ts";
-import { styleFor } from "../../style.ts";
-import { formatAddress } from "../../../platform/address.ts";
+import { type Cell, counted, printTable, sizeCell, tableOf } from "../terminal/output.ts";
+import { styleFor } from "../terminal/style.ts";
+import { formatAddress } from "../../../platform/network/address.ts";
 
 type Style = ReturnType<typeof styleFor>;
 

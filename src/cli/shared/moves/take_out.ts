@@ -15,7 +15,7 @@ import { ErrorCode } from "../../../protocol/error_codes.ts";
 import type { ValuesOf } from "../../command.ts";
 import { type CliContext, ExitCode, tell } from "../../context.ts";
 import { CommandError } from "../../exit.ts";
-import { counted } from "../../output.ts";
+import { counted } from "../terminal/output.ts";
 import { drain, drainFlags } from "./drain.ts";
 
 /** Moves everything away from a node and makes the cluster forget it. Resolves with the exit code. */

@@ -1,9 +1,9 @@
 /** Waits for the end of moves, and shows how far they are. */
 
 import { type CliContext, ExitCode, say } from "../../context.ts";
-import { listenForInterrupts } from "../../interrupt.ts";
-import { counted } from "../../output.ts";
-import { showProgress } from "../../progress.ts";
+import { listenForInterrupts } from "../terminal/interrupt.ts";
+import { counted } from "../terminal/output.ts";
+import { showProgress } from "../terminal/progress.ts";
 
 /** How often the progress is requested, in milliseconds. */
 const POLL_INTERVAL_MS = 500;

@@ -12,7 +12,7 @@ import {
   pair,
   string,
   toggle,
-} from "../../options.ts";
+} from "../values/options.ts";
 
 export const nodeFlags = {
   config: optional(option("--config", string({ metavar: "FILE" }), {

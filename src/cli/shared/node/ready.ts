@@ -1,8 +1,8 @@
 /** The single line on standard output that reports that a node is ready. */
 
 import { VERSION } from "../../../core/version.ts";
-import type { Address } from "../../../platform/network.ts";
-import { formatAddress } from "../../../platform/address.ts";
+import type { Address } from "../../../platform/network/network.ts";
+import { formatAddress } from "../../../platform/network/address.ts";
 
 /** The content of the line. */
 export interface Ready {

@@ -2,12 +2,12 @@
 
 import type { Planner } from "../../../admin/cluster_file/section.ts";
 import type { BrokerConfig } from "../../../config/broker_config.ts";
-import type { LoadedConfig } from "../../../config/load.ts";
+import type { LoadedConfig } from "../../../config/sources/load.ts";
 import { debugging } from "../../../core/debugging.ts";
 import { messageOf } from "../../../core/errors.ts";
 import type { Logger } from "../../../core/logger.ts";
-import { makeEphemeralDirectory } from "../../../platform/adapters/ephemeral_directory.ts";
-import { withLocalRoutes } from "../../../platform/local_routes.ts";
+import { makeEphemeralDirectory } from "../../../platform/adapters/disk/ephemeral_directory.ts";
+import { withLocalRoutes } from "../../../platform/network/local_routes.ts";
 import { LogOutput } from "../../../platform/log_output.ts";
 import type { Program } from "../../../stream/deploy/programs.ts";
 import { type CliContext, ExitCode } from "../../context.ts";

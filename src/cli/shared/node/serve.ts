@@ -2,7 +2,7 @@
 
 import type { BrokerConfig } from "../../../config/broker_config.ts";
 import { Node, type NodeOptions } from "../../../node/node.ts";
-import { NetworkError } from "../../../platform/network.ts";
+import { NetworkError } from "../../../platform/network/network.ts";
 import { type CliContext, ExitCode, print } from "../../context.ts";
 import { CommandError } from "../../exit.ts";
 import { routesTo } from "./cores/routes.ts";

@@ -1,8 +1,8 @@
 /** From the flags of `sluice broker` to the config of a node. */
 
-import { withImageSecrets } from "../../../config/image_secrets.ts";
-import { loadConfig, type LoadedConfig } from "../../../config/load.ts";
-import { formatAddress } from "../../../platform/address.ts";
+import { withImageSecrets } from "../../../config/sources/image_secrets.ts";
+import { loadConfig, type LoadedConfig } from "../../../config/sources/load.ts";
+import { formatAddress } from "../../../platform/network/address.ts";
 import type { CliContext } from "../../context.ts";
 import type { NodeOptions } from "./flags.ts";
 

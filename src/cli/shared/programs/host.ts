@@ -2,10 +2,10 @@
 
 import { join } from "node:path";
 import type { BrokerConfig } from "../../../config/broker_config.ts";
-import { formatProperties } from "../../../config/properties_file.ts";
+import { formatProperties } from "../../../config/sources/properties_file.ts";
 import type { Node } from "../../../node/node.ts";
-import type { WatchLimits } from "../../../platform/adapters/watchdog.ts";
-import type { LocalRoute } from "../../../platform/local_routes.ts";
+import type { WatchLimits } from "../../../platform/adapters/process/watchdog.ts";
+import type { LocalRoute } from "../../../platform/network/local_routes.ts";
 import type { ChildProcess, Process } from "../../../platform/process.ts";
 import type { SupervisedChild } from "../../../platform/supervisor.ts";
 import { ProgramHost } from "../../../stream/deploy/host.ts";

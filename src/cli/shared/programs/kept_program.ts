@@ -1,11 +1,11 @@
 /** A deployed program, as it sees the broker that keeps its process: it has limits, and reports what it does. */
 
-import { encodeUtf8 } from "../../../core/bytes.ts";
-import { type WatchLimits, watchThisProcess } from "../../../platform/adapters/watchdog.ts";
-import type { LocalRoute } from "../../../platform/local_routes.ts";
+import { encodeUtf8 } from "../../../core/bytes/bytes.ts";
+import { type WatchLimits, watchThisProcess } from "../../../platform/adapters/process/watchdog.ts";
+import type { LocalRoute } from "../../../platform/network/local_routes.ts";
 import type { Process } from "../../../platform/process.ts";
 import { type ProgramWord, WORD_MARK } from "../../../stream/deploy/keeper.ts";
-import { KeptProcess } from "../../kept_process.ts";
+import { KeptProcess } from "../node/kept_process.ts";
 
 /** An older broker, whose executable was replaced while it runs, gives no routes. */
 type Place = WatchLimits & { readonly routes?: readonly LocalRoute[] };

@@ -6,16 +6,20 @@
 import { callController } from "../../../client/admin/call.ts";
 import { BrokerError } from "../../../client/errors.ts";
 import type { BrokerConfig } from "../../../config/broker_config.ts";
-import { listenerSetting } from "../../../config/listener_settings.ts";
+import { listenerSetting } from "../../../config/listeners/listener_settings.ts";
 import { UsageError } from "../../../core/errors.ts";
-import { type ConfiguredListener, configuredListeners, endpointOf } from "../../../node/listeners.ts";
+import {
+  type ConfiguredListener,
+  configuredListeners,
+  endpointOf,
+} from "../../../node/listeners/listeners.ts";
 import type { Node } from "../../../node/node.ts";
-import { interBrokerListener } from "../../../node/peer_login.ts";
-import { formatAddress } from "../../../platform/address.ts";
+import { interBrokerListener } from "../../../node/login/peer_login.ts";
+import { formatAddress } from "../../../platform/network/address.ts";
 import { ErrorCode } from "../../../protocol/error_codes.ts";
 import { createDelegationToken } from "../../../protocol/messages/38_create_delegation_token.ts";
 import { parsePrincipal } from "../../../security/delegation_tokens.ts";
-import { toBase64 } from "../../../security/sasl/scram_messages.ts";
+import { toBase64 } from "../../../security/sasl/scram/scram_messages.ts";
 import type { CliContext } from "../../context.ts";
 
 /** The environment of a program's process. */

@@ -3,7 +3,7 @@
  * become part of the first record. Text marked as UTF-16 is converted to UTF-8.
  */
 
-import { encodeUtf8Into } from "../../../core/utf8.ts";
+import { encodeUtf8Into } from "../../../core/bytes/utf8.ts";
 import type { ByteSource } from "./lines.ts";
 
 /**

@@ -1,15 +1,15 @@
 /** Prints records with a template or as JSON. */
 
 import { jsonBytes, recordFields, type ShowBytes } from "../../../admin/records/record_fields.ts";
-import { toBase64 } from "../../../core/base64.ts";
-import { type ByteWriter, encodeUtf8 } from "../../../core/bytes.ts";
-import { parseExact, printExact } from "../../../core/exact_json.ts";
+import { toBase64 } from "../../../core/bytes/base64.ts";
+import { type ByteWriter, encodeUtf8 } from "../../../core/bytes/bytes.ts";
+import { parseExact, printExact } from "../../../core/text/exact_json.ts";
 import { UsageError } from "../../../core/errors.ts";
-import { toHex } from "../../../core/hex.ts";
-import type { Long } from "../../../core/long.ts";
-import { visible } from "../../../core/visible.ts";
-import type { ReadableRecord } from "../../../registry/readable_records.ts";
-import { parseEscapes } from "../../escapes.ts";
+import { toHex } from "../../../core/bytes/hex.ts";
+import type { Long } from "../../../core/bytes/long.ts";
+import { visible } from "../../../core/text/visible.ts";
+import type { ReadableRecord } from "../../../registry/reading/readable_records.ts";
+import { parseEscapes } from "../values/escapes.ts";
 
 /** A record and where it came from. */
 export interface Place {

@@ -1,8 +1,8 @@
 /** The values of `--format`, and of `-o`: a format here, and where to begin in kcat and rpk. */
 
 import { UsageError } from "../../../core/errors.ts";
-import { valueOf } from "../../options.ts";
-import { parsePosition, positionOf, type RelativePosition } from "../../position.ts";
+import { valueOf } from "../values/options.ts";
+import { parsePosition, positionOf, type RelativePosition } from "../values/position.ts";
 
 /** Formats of other commands and tools. Any other word is printed for each record, as a template without fields. */
 const OTHER_FORMATS = /^(avro|csv|protobuf|table|tsv|xml|ya?ml)$/i;

@@ -1,8 +1,8 @@
 /** Splits JSON input: an object on each line, objects over several lines, or an array of objects. */
 
-import { ByteWriter } from "../../../core/bytes.ts";
+import { ByteWriter } from "../../../core/bytes/bytes.ts";
 import { UsageError } from "../../../core/errors.ts";
-import { latin1Of } from "../../../core/text_file.ts";
+import { latin1Of } from "../../../core/text/text_file.ts";
 import { withoutMark } from "./byte_order_mark.ts";
 import {
   type ByteSource,

@@ -1,13 +1,13 @@
 /** Records as JSON objects, in the form that `sluice consume --format json` prints. */
 
 import type { ProducerRecord } from "../../../client/producer/options.ts";
-import { fromBase64 } from "../../../core/base64.ts";
-import { encodeUtf8 } from "../../../core/bytes.ts";
-import { isFields, longOf, parseExact, plainNumber, printExact } from "../../../core/exact_json.ts";
+import { fromBase64 } from "../../../core/bytes/base64.ts";
+import { encodeUtf8 } from "../../../core/bytes/bytes.ts";
+import { isFields, longOf, parseExact, plainNumber, printExact } from "../../../core/text/exact_json.ts";
 import { UsageError } from "../../../core/errors.ts";
-import type { Long } from "../../../core/long.ts";
-import { parseMoment } from "../../../core/moment.ts";
-import { notJson } from "../../../core/text_file.ts";
+import type { Long } from "../../../core/bytes/long.ts";
+import { parseMoment } from "../../../core/text/moment.ts";
+import { notJson } from "../../../core/text/text_file.ts";
 import { NO_TIMESTAMP } from "../../../records/batch.ts";
 import { type RecordPart, SCHEMA_HEADERS } from "../../../schemas/wire_format.ts";
 

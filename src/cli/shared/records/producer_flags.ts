@@ -2,7 +2,7 @@
 
 import { UsageError } from "../../../core/errors.ts";
 import type { ValuesOf } from "../../command.ts";
-import { choice, message, option, valueOf, withDefault } from "../../options.ts";
+import { choice, message, option, valueOf, withDefault } from "../values/options.ts";
 
 export const producerFlags = {
   acks: withDefault(

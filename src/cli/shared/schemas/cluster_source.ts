@@ -1,13 +1,13 @@
 /** The schemas of a Sluice cluster, asked for one by one over Kafka's protocol. */
 
 import type { Cluster } from "../../../client/cluster.ts";
-import { decodeUtf8, encodeUtf8 } from "../../../core/utf8.ts";
+import { decodeUtf8, encodeUtf8 } from "../../../core/bytes/utf8.ts";
 import { VERSION } from "../../../core/version.ts";
 import { apiVersions } from "../../../protocol/messages/18_api_versions.ts";
 import { findSchema } from "../../../protocol/own/find_schema.ts";
 import type { Fence } from "../../../registry/fence/fence.ts";
 import { FencedSchema } from "../../../registry/fence/fenced_schema.ts";
-import type { FoundSchema } from "../../../registry/found_schemas.ts";
+import type { FoundSchema } from "../../../registry/reading/found_schemas.ts";
 import type { SchemaType } from "../../../schemas/schema.ts";
 import { RegistryRefusal } from "./registry_client.ts";
 import type { SchemaFinder } from "../../../registry/schema_finder.ts";

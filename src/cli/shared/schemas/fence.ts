@@ -1,7 +1,7 @@
 /** The fence of a command. Its limits have the names that they have in the environment of a broker. */
 
 import { schemaRegistryConfigs } from "../../../config/table/schema_registry.ts";
-import { parseHumanValue } from "../../../config/human_values.ts";
+import { parseHumanValue } from "../../../config/sources/human_values.ts";
 import { UsageError } from "../../../core/errors.ts";
 import { Fence } from "../../../registry/fence/fence.ts";
 import type { CliContext } from "../../context.ts";

@@ -5,17 +5,22 @@ import type { Cluster } from "../../../client/cluster.ts";
 import { BrokerError } from "../../../client/errors.ts";
 import { ClientConfig, type ClientConfigName } from "../../../config/client_config.ts";
 import { UsageError } from "../../../core/errors.ts";
-import { formatAddress, isLoopback, isWildcard, parseAddress } from "../../../platform/address.ts";
-import type { Address } from "../../../platform/network.ts";
+import { formatAddress, isLoopback, isWildcard, parseAddress } from "../../../platform/network/address.ts";
+import type { Address } from "../../../platform/network/network.ts";
 import { ErrorCode } from "../../../protocol/error_codes.ts";
 import { passwordOf } from "../../../security/sasl/login_choice.ts";
 import { tlsStores } from "../../../security/ssl_configs.ts";
-import { clientSettings } from "../../access.ts";
-import { connectionFlags, type ConnectionOptions, withClientConfig, withCluster } from "../../connect.ts";
+import { clientSettings } from "../connection/access.ts";
+import {
+  connectionFlags,
+  type ConnectionOptions,
+  withClientConfig,
+  withCluster,
+} from "../connection/connect.ts";
 import type { CliContext } from "../../context.ts";
 import { CommandError } from "../../exit.ts";
-import { jaasWithPassword } from "../../login.ts";
-import { message, option, optional, valueOf } from "../../options.ts";
+import { jaasWithPassword } from "../connection/login.ts";
+import { message, option, optional, valueOf } from "../values/options.ts";
 import { RegistryClient } from "./registry_client.ts";
 import { parseUrl } from "./registry_url.ts";
 

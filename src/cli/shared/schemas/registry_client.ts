@@ -1,9 +1,9 @@
 /** A client for schema registries over HTTP: Sluice's, or any other with Confluent's routes. */
 
-import { toBase64 } from "../../../core/base64.ts";
+import { toBase64 } from "../../../core/bytes/base64.ts";
 import { DecodeError, messageOf } from "../../../core/errors.ts";
-import { isFields, parseExact, printExact } from "../../../core/exact_json.ts";
-import { encodeUtf8 } from "../../../core/utf8.ts";
+import { isFields, parseExact, printExact } from "../../../core/text/exact_json.ts";
+import { encodeUtf8 } from "../../../core/bytes/utf8.ts";
 import type { HttpCredentials } from "../../../platform/http.ts";
 import { bodyOf } from "../../../platform/http_body.ts";
 import type { Platform } from "../../../platform/platform.ts";

@@ -1,12 +1,12 @@
 /** Schemas of a registry, as the schema commands name and read them. */
 
 import { messageOf, UsageError } from "../../../core/errors.ts";
-import { savedText } from "../../../core/text_file.ts";
+import { savedText } from "../../../core/text/text_file.ts";
 import type { SchemaBody } from "../../../registry/schema_finder.ts";
 import { SCHEMA_TYPES, schemaTypeOfFile } from "../../../schemas/schema.ts";
 import type { ValuesOf } from "../../command.ts";
 import type { CliContext } from "../../context.ts";
-import { readAll } from "../../input.ts";
+import { readAll } from "../terminal/input.ts";
 import {
   argument,
   choice,
@@ -17,7 +17,7 @@ import {
   optional,
   string,
   valueOf,
-} from "../../options.ts";
+} from "../values/options.ts";
 import type { RegistryClient, SchemaEntry } from "./registry_client.ts";
 
 /** Longer input is no schema. */

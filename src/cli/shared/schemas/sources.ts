@@ -2,15 +2,15 @@
 
 import { Cluster } from "../../../client/cluster.ts";
 import { BrokerError } from "../../../client/errors.ts";
-import { lazily } from "../../../core/lazily.ts";
+import { lazily } from "../../../core/work/lazily.ts";
 import type { Platform } from "../../../platform/platform.ts";
 import { ErrorCode } from "../../../protocol/error_codes.ts";
 import type { Fence } from "../../../registry/fence/fence.ts";
-import type { FoundSchema } from "../../../registry/found_schemas.ts";
+import type { FoundSchema } from "../../../registry/reading/found_schemas.ts";
 import { ParsedSchemas } from "../../../registry/parsed.ts";
 import type { SchemaReference, StoredSchema } from "../../../registry/records.ts";
 import { RegistryState } from "../../../registry/state.ts";
-import { schemaNamed } from "../../../registry/schema_named.ts";
+import { schemaNamed } from "../../../registry/reading/schema_named.ts";
 import { foundSchema, type SchemaFinder } from "../../../registry/schema_finder.ts";
 import { SchemasTopic } from "../../../registry/topic.ts";
 import type { SchemaType } from "../../../schemas/schema.ts";

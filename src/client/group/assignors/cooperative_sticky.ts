@@ -4,8 +4,8 @@
  * second rebalance assigns it to its new owner. Racks (KIP-881) are ignored.
  */
 
-import { addTo } from "../../../core/lists.ts";
-import { ByteWriter } from "../../../core/bytes.ts";
+import { addTo } from "../../../core/collections/lists.ts";
+import { ByteWriter } from "../../../core/bytes/bytes.ts";
 import { type Assignments, type Assignor, emptyAssignments, inOrder, subscribedTopics } from "./assignor.ts";
 import { CONTESTED, NOBODY, Ownership } from "./ownership.ts";
 import { balanceEqual, balanceUnequal } from "./sticky_balance.ts";

@@ -5,7 +5,7 @@
  * bipartite graphs and load balancing", 2003).
  */
 
-import { addTo } from "../../../core/lists.ts";
+import { addTo } from "../../../core/collections/lists.ts";
 import { NOBODY } from "./ownership.ts";
 
 /** Partitions by their number and members by their rank. */

@@ -3,7 +3,7 @@
  * (KIP-792); between two of the same generation, none.
  */
 
-import { ByteReader } from "../../../core/bytes.ts";
+import { ByteReader } from "../../../core/bytes/bytes.ts";
 import { NO_GENERATION, type Subscription } from "../consumer_protocol.ts";
 import type { AssignorMember, PartitionCounts } from "./assignor.ts";
 

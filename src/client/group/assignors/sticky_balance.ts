@@ -3,7 +3,7 @@
  * up to its fair share, then the rest goes to those with the fewest.
  */
 
-import { addTo } from "../../../core/lists.ts";
+import { addTo } from "../../../core/collections/lists.ts";
 import { leastLoaded, levelLoads } from "./level_loads.ts";
 import { NOBODY, type Ownership } from "./ownership.ts";
 

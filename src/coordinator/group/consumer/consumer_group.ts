@@ -4,16 +4,16 @@
  */
 
 import type { Uuid } from "../../../core/ids.ts";
-import { isSameList } from "../../../core/lists.ts";
-import type { Long } from "../../../core/long.ts";
+import { isSameList } from "../../../core/collections/lists.ts";
+import type { Long } from "../../../core/bytes/long.ts";
 import type { TopicsImage } from "../../../metadata/image.ts";
 import { ErrorCode } from "../../../protocol/error_codes.ts";
-import type { GroupTimer, MemberProtocol } from "../classic_group.ts";
+import type { GroupTimer, MemberProtocol } from "../classic/classic_group.ts";
 import type { Deadline } from "../deadlines.ts";
 import { type Commit, type Group, type RetentionStart, sinceCommit } from "../group.ts";
 import type { GroupRecord, OffsetFetchGroup } from "../types.ts";
 import { checkCommit, checkOffsetFetch } from "./commit_check.ts";
-import { groupTombstones } from "./tombstones.ts";
+import { groupTombstones } from "./records/tombstones.ts";
 
 /** Partitions by the id of their topic. */
 export type Assignment = ReadonlyMap<Uuid, readonly number[]>;

@@ -4,12 +4,12 @@
  */
 
 import type { Uuid } from "../../../core/ids.ts";
-import { isSameList } from "../../../core/lists.ts";
-import { type Long, toLong } from "../../../core/long.ts";
+import { isSameList } from "../../../core/collections/lists.ts";
+import { type Long, toLong } from "../../../core/bytes/long.ts";
 import type { TopicsImage } from "../../../metadata/image.ts";
 import type { GroupShardState } from "../shard_state.ts";
 import type { GroupRecord, GroupTimes } from "../types.ts";
-import { type Assignor, assignors } from "./assignors.ts";
+import { type Assignor, assignors } from "./assignment/assignors.ts";
 import {
   type Assignment,
   type ConsumerGroup,
@@ -18,8 +18,8 @@ import {
   NO_PARTITIONS,
   subscribedTopics,
 } from "./consumer_group.ts";
-import { groupRecord, patternRecord, targetRecord, targetsRecord } from "./records.ts";
-import { patternTombstone } from "./tombstones.ts";
+import { groupRecord, patternRecord, targetRecord, targetsRecord } from "./records/records.ts";
+import { patternTombstone } from "./records/tombstones.ts";
 
 export class Draft {
   readonly group: ConsumerGroup;

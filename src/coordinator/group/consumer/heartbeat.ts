@@ -11,7 +11,7 @@ import type { GroupShardState } from "../shard_state.ts";
 import type { ConsumerHeartbeat } from "../types.ts";
 import { AWAY_EPOCH, type ConsumerMember, MemberState, NO_PARTITIONS, type Owned } from "./consumer_group.ts";
 import { admit, type Admitted, findLeaving } from "./membership.ts";
-import { currentRecord } from "./records.ts";
+import { currentRecord } from "./records/records.ts";
 import { isRefusal, type Refusal } from "./refusals.ts";
 import { keepAlive, removeMembers } from "./removal.ts";
 import { planStep, subscriptionOf } from "./step.ts";

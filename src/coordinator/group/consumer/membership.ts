@@ -5,9 +5,9 @@ import type { ConsumerGroupHeartbeatRequest } from "../../../protocol/messages/6
 import { groupTombstone } from "../records.ts";
 import type { GroupShardState } from "../shard_state.ts";
 import { AWAY_EPOCH, blankMember, ConsumerGroup, type ConsumerMember, type Owned } from "./consumer_group.ts";
-import { upgraded } from "./changeover.ts";
+import { upgraded } from "./changeover/changeover.ts";
 import { type FoundGroup, isRefusal, type Refusal, refuse } from "./refusals.ts";
-import type { NamedPartitions } from "./reconcile.ts";
+import type { NamedPartitions } from "./assignment/reconcile.ts";
 
 /** A member as it was before its heartbeat, in its group. */
 export interface Admitted extends FoundGroup {

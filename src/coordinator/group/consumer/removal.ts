@@ -1,15 +1,15 @@
 /** Removes members that leave, time out, or do not give up revoked partitions. */
 
 import { assert } from "../../../core/assert.ts";
-import type { GroupTimer } from "../classic_group.ts";
+import type { GroupTimer } from "../classic/classic_group.ts";
 import { Deadline } from "../deadlines.ts";
 import type { GroupShardState } from "../shard_state.ts";
 import type { GroupRecord } from "../types.ts";
-import { downgrade } from "./changeover.ts";
+import { downgrade } from "./changeover/changeover.ts";
 import { type ConsumerGroup, type ConsumerMember, MemberState } from "./consumer_group.ts";
 import { Draft } from "./draft.ts";
-import { groupRecord, targetsRecord } from "./records.ts";
-import { memberTombstones } from "./tombstones.ts";
+import { groupRecord, targetsRecord } from "./records/records.ts";
+import { memberTombstones } from "./records/tombstones.ts";
 
 /** The retry interval for a deadline that passes while records of its group are being written. */
 export const RETRY_MS = 50;

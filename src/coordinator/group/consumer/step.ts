@@ -1,15 +1,15 @@
 /** The next state of a member, from the committed state and its heartbeat. */
 
-import { isSameList } from "../../../core/lists.ts";
+import { isSameList } from "../../../core/collections/lists.ts";
 import type { TopicsImage } from "../../../metadata/image.ts";
 import type { GroupShardState } from "../shard_state.ts";
 import type { GroupRecord } from "../types.ts";
 import { type ConsumerMember, MemberState } from "./consumer_group.ts";
 import { Draft, preferredAssignor } from "./draft.ts";
 import type { Admitted } from "./membership.ts";
-import { type NamedPartitions, reconcile } from "./reconcile.ts";
-import { currentRecord, memberRecord, targetRecord } from "./records.ts";
-import { memberTombstones } from "./tombstones.ts";
+import { type NamedPartitions, reconcile } from "./assignment/reconcile.ts";
+import { currentRecord, memberRecord, targetRecord } from "./records/records.ts";
+import { memberTombstones } from "./records/tombstones.ts";
 
 /** The heartbeat of a member, and the known topics. */
 export interface MemberUpdate {

@@ -5,7 +5,7 @@
  */
 
 import type { Uuid } from "../../../core/ids.ts";
-import { addTo } from "../../../core/lists.ts";
+import { addTo } from "../../../core/collections/lists.ts";
 import type { Assignment } from "../consumer/consumer_group.ts";
 
 export interface Subscriber {

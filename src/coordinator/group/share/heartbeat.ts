@@ -5,11 +5,11 @@
  */
 
 import type { Uuid } from "../../../core/ids.ts";
-import { isSameList } from "../../../core/lists.ts";
+import { isSameList } from "../../../core/collections/lists.ts";
 import type { TopicsImage } from "../../../metadata/image.ts";
 import { ErrorCode } from "../../../protocol/error_codes.ts";
 import type { ShareGroupHeartbeatRequest } from "../../../protocol/messages/76_share_group_heartbeat.ts";
-import type { GroupTimer } from "../classic_group.ts";
+import type { GroupTimer } from "../classic/classic_group.ts";
 import { type Assignment, NO_PARTITIONS } from "../consumer/consumer_group.ts";
 import { hashOf, isAssignmentDue, sameAssignment } from "../consumer/draft.ts";
 import { heartbeatError } from "../consumer/heartbeat.ts";

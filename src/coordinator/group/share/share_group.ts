@@ -5,10 +5,10 @@
  */
 
 import type { Uuid } from "../../../core/ids.ts";
-import type { Long } from "../../../core/long.ts";
+import type { Long } from "../../../core/bytes/long.ts";
 import type { TopicsImage } from "../../../metadata/image.ts";
 import { ErrorCode } from "../../../protocol/error_codes.ts";
-import type { GroupTimer } from "../classic_group.ts";
+import type { GroupTimer } from "../classic/classic_group.ts";
 import { type Assignment, NO_PARTITIONS } from "../consumer/consumer_group.ts";
 import type { Deadline } from "../deadlines.ts";
 import type { Group } from "../group.ts";

@@ -1,7 +1,7 @@
 /** Keeps a share group's list of the partitions that have a state in the share coordinator (see {@link StateChange}). */
 
 import type { Uuid } from "../../../core/ids.ts";
-import { addTo } from "../../../core/lists.ts";
+import { addTo } from "../../../core/collections/lists.ts";
 import type { TopicsImage } from "../../../metadata/image.ts";
 import { ErrorCode } from "../../../protocol/error_codes.ts";
 import { type Assignment, NO_PARTITIONS } from "../consumer/consumer_group.ts";

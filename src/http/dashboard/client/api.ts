@@ -1,6 +1,6 @@
 /** Requests to the node that serves the page. */
 
-import { parseExact, printExact } from "../../../core/exact_json.ts";
+import { parseExact, printExact } from "../../../core/text/exact_json.ts";
 
 /** A refused request, with a message for the user. */
 class ApiError extends Error {

@@ -1,6 +1,6 @@
 /** Numbers, sizes and times as people read them. */
 
-import { humanBytes } from "../../../core/amounts.ts";
+import { humanBytes } from "../../../core/text/amounts.ts";
 
 const whole = new Intl.NumberFormat("en", { maximumFractionDigits: 0 });
 const short = new Intl.NumberFormat("en", { notation: "compact", maximumSignificantDigits: 3 });

@@ -2,7 +2,7 @@
 /** The frame of every screen: the name, the navigation, the state of the connection. */
 
 import type { ComponentChildren } from "preact";
-import { visible } from "../../../core/visible.ts";
+import { visible } from "../../../core/text/visible.ts";
 import { Chip } from "./parts/basics.tsx";
 import { Icon, type IconName } from "./icons.tsx";
 import { connection, hasRegistry, layout, problem, pulse, session } from "./state/live.ts";

@@ -9,9 +9,9 @@ import { Cluster } from "../../../client/cluster.ts";
 import { BrokerError, NotServedError } from "../../../client/errors.ts";
 import { EARLIEST, LATEST } from "../../../client/offsets.ts";
 import { messageOf } from "../../../core/errors.ts";
-import { sum } from "../../../core/lists.ts";
+import { sum } from "../../../core/collections/lists.ts";
 import type { MetadataImage } from "../../../metadata/image.ts";
-import { within } from "../../../platform/within.ts";
+import { within } from "../../../platform/time/within.ts";
 import { ErrorCode } from "../../../protocol/error_codes.ts";
 import type { ConsoleContext, HttpContext } from "../../context.ts";
 import type {

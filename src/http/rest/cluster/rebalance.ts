@@ -1,10 +1,10 @@
 /** The routes that even out a cluster: what would be moved, and moving it. */
 
 import { moveOf, plannedMove } from "../../../admin/brokers.ts";
-import { runSteps } from "../../../core/runner.ts";
-import { balanceFacts } from "../../../client/admin/balance_input.ts";
+import { runSteps } from "../../../core/work/runner.ts";
+import { balanceFacts } from "../../../client/admin/moves/balance_input.ts";
 import { balanceSteps } from "../../../placement/balance_plan.ts";
-import { alterReassignments } from "../../../client/admin/reassignments.ts";
+import { alterReassignments } from "../../../client/admin/moves/reassignments.ts";
 import type { Cluster } from "../../../client/cluster.ts";
 import { BrokerError } from "../../../client/errors.ts";
 import { ErrorCode } from "../../../protocol/error_codes.ts";

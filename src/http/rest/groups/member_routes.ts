@@ -3,7 +3,7 @@
  * coordinator, so each request may go to another node.
  */
 
-import { NetworkError } from "../../../platform/network.ts";
+import { NetworkError } from "../../../platform/network/network.ts";
 import { ErrorCode } from "../../../protocol/error_codes.ts";
 import { heartbeat } from "../../../protocol/messages/12_heartbeat.ts";
 import { leaveGroup } from "../../../protocol/messages/13_leave_group.ts";
@@ -14,8 +14,8 @@ import { NO_GENERATION } from "../../../client/group/consumer_protocol.ts";
 import { CoordinatorClient } from "../../../client/group/coordinator_client.ts";
 import { GroupAdmin } from "../../../client/group/group_admin.ts";
 import { commitOffsets, fetchOffsets } from "../../../client/group/group_offsets.ts";
-import { joinOnce } from "../../../client/group/join_once.ts";
-import { defaultMembershipOptions } from "../../../client/group/options.ts";
+import { joinOnce } from "../../../client/group/member/join_once.ts";
+import { defaultMembershipOptions } from "../../../client/group/member/options.ts";
 import { flatten } from "../../../client/group/topic_partitions.ts";
 import { GroupRight, TopicRight } from "../../../security/acl/rights.ts";
 import type { RestContext } from "../context.ts";

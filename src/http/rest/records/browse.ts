@@ -15,7 +15,7 @@ import {
   struct,
   withDefault,
 } from "../../../admin/schema.ts";
-import { sum } from "../../../core/lists.ts";
+import { sum } from "../../../core/collections/lists.ts";
 import { TopicRight } from "../../../security/acl/rights.ts";
 import { Problem } from "../problem.ts";
 import { route } from "../route.ts";

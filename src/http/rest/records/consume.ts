@@ -7,7 +7,7 @@ import { BrokerError } from "../../../client/errors.ts";
 import type { TopicPartition } from "../../../client/leaders.ts";
 import type { Isolation } from "../../../client/offsets.ts";
 import { FETCH_BYTES } from "../../../admin/records/search.ts";
-import { nearestLong } from "../../../core/long.ts";
+import { nearestLong } from "../../../core/bytes/long.ts";
 import { ErrorCode } from "../../../protocol/error_codes.ts";
 import { TopicRight } from "../../../security/acl/rights.ts";
 import { FREE_BYTES } from "../../load.ts";
@@ -15,8 +15,8 @@ import { partitionIndex, positionOr, topicName } from "../../../admin/fields.ts"
 import { route } from "../route.ts";
 import type { RestContext } from "../context.ts";
 import { integer, list, oneOf, optional, string, struct, withDefault } from "../../../admin/schema.ts";
-import { PLAIN_TYPES } from "../../../registry/plain_types.ts";
-import { valueFormats } from "./json_values.ts";
+import { PLAIN_TYPES } from "../../../registry/reading/plain_types.ts";
+import { valueFormats } from "./write/json_values.ts";
 import { type RecordJson, storedRecord } from "./record_json.ts";
 import type { RecordView } from "./record_view.ts";
 

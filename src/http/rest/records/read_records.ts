@@ -1,17 +1,17 @@
 /** Reads the records to store from the body of a request. */
 
 import type { ProducerRecord } from "../../../client/producer/options.ts";
-import type { Long } from "../../../core/long.ts";
-import { runSteps } from "../../../core/runner.ts";
-import { mapSteps } from "../../../core/steps.ts";
+import type { Long } from "../../../core/bytes/long.ts";
+import { runSteps } from "../../../core/work/runner.ts";
+import { mapSteps } from "../../../core/work/steps.ts";
 import { PROGRAMS_TOPIC } from "../../../protocol/records/stream_programs.ts";
-import { parseJson } from "../body.ts";
+import { parseJson } from "../body/body.ts";
 import { MAX_BATCH_RECORDS } from "../context.ts";
 import { Problem } from "../problem.ts";
 import { InvalidValue, list, named, optional, struct } from "../../../admin/schema.ts";
 import { readValue } from "../serve.ts";
 import { type NewRecord, newRecord, recordOf } from "./record_json.ts";
-import { type Destination, schemaChoice, type Write, writerFor } from "./schema_writer.ts";
+import { type Destination, schemaChoice, type Write, writerFor } from "./write/schema_writer.ts";
 
 /** The name of this work in metrics. */
 const WORK = "reading records";

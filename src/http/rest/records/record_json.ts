@@ -4,7 +4,7 @@ import type { TopicPartition } from "../../../client/leaders.ts";
 import type { ProducerRecord } from "../../../client/producer/options.ts";
 import type { FetchedRecord } from "../../../client/consumer/fetched.ts";
 import { recordFields } from "../../../admin/records/record_fields.ts";
-import type { Long } from "../../../core/long.ts";
+import type { Long } from "../../../core/bytes/long.ts";
 import { SCHEMA_TYPES } from "../../../schemas/schema.ts";
 import { partitionIndex, timestamp } from "../../../admin/fields.ts";
 import {
@@ -23,8 +23,8 @@ import {
   string,
   struct,
 } from "../../../admin/schema.ts";
-import { schemaChoice } from "./schema_writer.ts";
-import { bytesOf, shownBytes, type ValueFormat } from "./json_values.ts";
+import { schemaChoice } from "./write/schema_writer.ts";
+import { bytesOf, shownBytes, type ValueFormat } from "./write/json_values.ts";
 
 const base64 = (what: string) =>
   string({ description: `The ${what} as base64, for bytes that are not UTF-8.`, format: "byte" });

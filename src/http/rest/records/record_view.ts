@@ -5,23 +5,23 @@
 
 import type { FetchedRecords } from "../../../client/consumer/fetched.ts";
 import type { TopicPartition } from "../../../client/leaders.ts";
-import type { Loop } from "../../../core/runner.ts";
-import type { FoundSchema } from "../../../registry/found_schemas.ts";
-import type { PlainType } from "../../../registry/plain_types.ts";
+import type { Loop } from "../../../core/work/runner.ts";
+import type { FoundSchema } from "../../../registry/reading/found_schemas.ts";
+import type { PlainType } from "../../../registry/reading/plain_types.ts";
 import {
   type Decoded,
   decodedFields,
   type ReadableRecord,
   ReadableRecords,
-} from "../../../registry/readable_records.ts";
+} from "../../../registry/reading/readable_records.ts";
 import { foundSchema, type SchemaFinder } from "../../../registry/schema_finder.ts";
-import { findNamed } from "../../../registry/schema_named.ts";
+import { findNamed } from "../../../registry/reading/schema_named.ts";
 import { parseSubject } from "../../../registry/subjects.ts";
 import type { RecordPart } from "../../../schemas/wire_format.ts";
 import { maySee } from "../../registry/rights.ts";
 import type { ConsoleContext } from "../../context.ts";
 import type { Sender } from "../../sender.ts";
-import type { ValueFormat } from "./json_values.ts";
+import type { ValueFormat } from "./write/json_values.ts";
 import { type RecordJson, recordJson } from "./record_json.ts";
 
 /** How long records wait for their schemas, in milliseconds. */

@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { merge } from "../../../../src/broker/groups/requested_topics.ts";
-import { ZERO_UUID } from "../../../../src/core/uuid.ts";
+import { ZERO_UUID } from "../../../../src/core/bytes/uuid.ts";
 import { ErrorCode } from "../../../../src/protocol/error_codes.ts";
 
 const answered = (name: string, ...partitions: (readonly [index: number, errorCode: number])[]) => ({

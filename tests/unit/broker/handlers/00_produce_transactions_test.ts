@@ -3,13 +3,13 @@
 import assert from "node:assert/strict";
 import type { BrokerContext } from "../../../../src/broker/context.ts";
 import { produceHandler } from "../../../../src/broker/handlers/00_produce.ts";
-import type { AppendOptions } from "../../../../src/log/append_result.ts";
+import type { AppendOptions } from "../../../../src/log/append/append_result.ts";
 import type { PartitionLog } from "../../../../src/log/partition_log.ts";
 import { BrokerCounters, Traffic } from "../../../../src/metrics/traffic.ts";
 import { ErrorCode } from "../../../../src/protocol/error_codes.ts";
 import type { ProduceResponse } from "../../../../src/protocol/messages/00_produce.ts";
 import { txnMarkerBatch } from "../../../../src/records/txn_marker.ts";
-import type { Access } from "../../../../src/server/access.ts";
+import type { Access } from "../../../../src/server/access/access.ts";
 import { openAccess } from "../../../harness/access.ts";
 import { CrashDisk } from "../../../harness/crash_disk.ts";
 import { plainAdmission } from "../../../harness/replica.ts";

@@ -6,7 +6,7 @@ import { planFetch } from "../../../../src/broker/fetch/plan.ts";
 import { FetchSessions } from "../../../../src/broker/fetch/session.ts";
 import { fetchHandler } from "../../../../src/broker/handlers/01_fetch.ts";
 import { BrokerCounters } from "../../../../src/metrics/traffic.ts";
-import { ByteQuota } from "../../../../src/core/byte_quota.ts";
+import { ByteQuota } from "../../../../src/core/work/byte_quota.ts";
 import type { Uuid } from "../../../../src/core/ids.ts";
 import { Prng } from "../../../../src/core/prng.ts";
 import type { ReadRecords } from "../../../../src/log/read/log_read.ts";

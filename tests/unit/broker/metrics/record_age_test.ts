@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { timestampBefore } from "../../../../src/broker/metrics/record_age.ts";
-import { TimeIndex } from "../../../../src/log/time_index.ts";
+import { TimeIndex } from "../../../../src/log/segments/time_index.ts";
 import type { PartitionLog } from "../../../../src/log/partition_log.ts";
 
 interface FakeSegment {

@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { BrokerCounters } from "../../../../src/metrics/traffic.ts";
-import type { ControllerChannel } from "../../../../src/broker/controller_channel.ts";
+import type { ControllerChannel } from "../../../../src/broker/controller_link/controller_channel.ts";
 import { IsrManager } from "../../../../src/broker/replication/isr_manager.ts";
 import { silentLogger } from "../../../../src/core/logger.ts";
 import { ErrorCode } from "../../../../src/protocol/error_codes.ts";

@@ -1,20 +1,20 @@
 /** How a follower copies what its leader has, whatever the leader answers (KIP-227, KIP-279, KIP-595). */
 
 import assert from "node:assert/strict";
-import type { Partition } from "../../../../src/broker/partition.ts";
+import type { Partition } from "../../../../src/broker/replica/partition.ts";
 import { LeaderFetcher } from "../../../../src/broker/replication/leader_fetcher.ts";
-import { ByteQuota } from "../../../../src/core/byte_quota.ts";
+import { ByteQuota } from "../../../../src/core/work/byte_quota.ts";
 import { silentLogger } from "../../../../src/core/logger.ts";
 import { nodeId, type Uuid } from "../../../../src/core/ids.ts";
 import type { LogConfig } from "../../../../src/log/log_config.ts";
 import type { PartitionLog } from "../../../../src/log/partition_log.ts";
-import { MemoryNetwork } from "../../../../src/platform/memory_network.ts";
+import { MemoryNetwork } from "../../../../src/platform/network/memory_network.ts";
 import { ErrorCode } from "../../../../src/protocol/error_codes.ts";
 import { fetch, type FetchRequest, type FetchResponse } from "../../../../src/protocol/messages/01_fetch.ts";
 import { fetchSnapshot } from "../../../../src/protocol/messages/59_fetch_snapshot.ts";
 import { listOffsets } from "../../../../src/protocol/messages/02_list_offsets.ts";
-import { registryWithApiVersions } from "../../../../src/server/api_versions.ts";
-import { handler } from "../../../../src/server/registry.ts";
+import { handlerTable } from "../../../../src/server/shared_apis/api_versions.ts";
+import { handler } from "../../../../src/server/handlers.ts";
 import { Server } from "../../../../src/server/server.ts";
 import { batchOf, ManualTime } from "../../../harness/log_world.ts";
 import { replicaOn, stateOf, type TestReplica } from "../../../harness/replica.ts";
@@ -89,7 +89,7 @@ class World implements AsyncDisposable {
       })),
     }), { isOwn: true });
     const handlers = [answerFetch, answerOffsets, answerProducers];
-    this.#server.serve("PLAINTEXT", registryWithApiVersions(handlers, features));
+    this.#server.serve("PLAINTEXT", handlerTable(handlers, features));
     const unlimited = () => new ByteQuota(this.time.clock, () => Infinity);
     this.fetcher = new LeaderFetcher({
       hasRoom: () => true,

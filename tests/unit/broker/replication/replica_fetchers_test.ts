@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import type { NodeId } from "../../../../src/core/ids.ts";
-import type { Partition } from "../../../../src/broker/partition.ts";
+import type { Partition } from "../../../../src/broker/replica/partition.ts";
 import type { LeaderFetcher } from "../../../../src/broker/replication/leader_fetcher.ts";
 import { ReplicaFetchers } from "../../../../src/broker/replication/replica_fetchers.ts";
 

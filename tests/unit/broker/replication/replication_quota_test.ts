@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { throttledSides } from "../../../../src/broker/replication/replication_quota.ts";
-import { ByteQuota } from "../../../../src/core/byte_quota.ts";
+import { ByteQuota } from "../../../../src/core/work/byte_quota.ts";
 import type { TopicConfig } from "../../../../src/config/table.ts";
 import { ManualTime } from "../../../harness/log_world.ts";
 

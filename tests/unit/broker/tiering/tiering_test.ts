@@ -1,13 +1,13 @@
 /** What a broker's partitions have of their store from its start to its end. */
 
 import assert from "node:assert/strict";
-import { MetadataCache } from "../../../../src/broker/metadata_cache.ts";
-import type { ReplicaManager } from "../../../../src/broker/replica_manager.ts";
+import { MetadataCache } from "../../../../src/broker/metadata/metadata_cache.ts";
+import type { ReplicaManager } from "../../../../src/broker/replica/replica_manager.ts";
 import { Tiering } from "../../../../src/broker/tiering/tiering.ts";
 import { BrokerConfig } from "../../../../src/config/broker_config.ts";
 import { silentLogger } from "../../../../src/core/logger.ts";
 import { nodeId } from "../../../../src/core/ids.ts";
-import { type ObjectStore, StoreError } from "../../../../src/tier/object_store.ts";
+import { type ObjectStore, StoreError } from "../../../../src/tier/store/object_store.ts";
 import type { LogConfig } from "../../../../src/log/log_config.ts";
 import type { MetadataChange } from "../../../../src/metadata/change.ts";
 import { CrashDisk } from "../../../harness/crash_disk.ts";

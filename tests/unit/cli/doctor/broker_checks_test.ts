@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { brokerFindings } from "../../../../src/cli/doctor/broker_checks.ts";
 import type { BrokerOverview, ClusterOverview } from "../../../../src/client/admin/overview.ts";
 import type { Cluster } from "../../../../src/client/cluster.ts";
-import { NetworkError } from "../../../../src/platform/network.ts";
+import { NetworkError } from "../../../../src/platform/network/network.ts";
 import type { Api } from "../../../../src/protocol/schema.ts";
 
 const NOW_MS = 1_700_000_000_000;

@@ -4,7 +4,7 @@ import type { CliContext } from "../../../../src/cli/context.ts";
 import type { ClusterOverview } from "../../../../src/client/admin/overview.ts";
 import type { Cluster } from "../../../../src/client/cluster.ts";
 import { silentLogger } from "../../../../src/core/logger.ts";
-import { NetworkError } from "../../../../src/platform/network.ts";
+import { NetworkError } from "../../../../src/platform/network/network.ts";
 import { ErrorCode } from "../../../../src/protocol/error_codes.ts";
 import type { Api } from "../../../../src/protocol/schema.ts";
 

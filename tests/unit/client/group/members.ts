@@ -1,9 +1,9 @@
 /** Group consumers in tests: each reads until it is closed, and remembers what it saw. */
 
 import type { Cluster } from "../../../../src/client/cluster.ts";
-import { GroupConsumer } from "../../../../src/client/group/group_consumer.ts";
-import type { GroupConsumerOptions } from "../../../../src/client/group/options.ts";
-import { encodeUtf8 } from "../../../../src/core/bytes.ts";
+import { GroupConsumer } from "../../../../src/client/group/member/group_consumer.ts";
+import type { GroupConsumerOptions } from "../../../../src/client/group/member/options.ts";
+import { encodeUtf8 } from "../../../../src/core/bytes/bytes.ts";
 import { BatchBuilder } from "../../../../src/records/batch_builder.ts";
 import { endOffsetOf } from "../fake_cluster.ts";
 import { until } from "../../../harness/eventually.ts";

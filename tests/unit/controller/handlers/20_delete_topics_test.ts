@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { ZERO_UUID } from "../../../../src/core/uuid.ts";
+import { ZERO_UUID } from "../../../../src/core/bytes/uuid.ts";
 import { topicConfigs } from "../../../../src/metadata/image.ts";
 import { ErrorCode } from "../../../../src/protocol/error_codes.ts";
 import { deleteTopics } from "../../../../src/protocol/messages/20_delete_topics.ts";

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import type { NodeId } from "../../../../src/core/ids.ts";
 import { SUPPORTED_FEATURES } from "../../../../src/metadata/features.ts";
-import { featureRanges } from "../../../../src/metadata/image_snapshot.ts";
+import { featureRanges } from "../../../../src/metadata/replay/image_snapshot.ts";
 import { isRemoved } from "../../../../src/metadata/removed_nodes.ts";
 import { ErrorCode } from "../../../../src/protocol/error_codes.ts";
 import { brokerRegistration } from "../../../../src/protocol/messages/62_broker_registration.ts";

@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import type { NodeId } from "../../../../src/core/ids.ts";
 import { SUPPORTED_FEATURES } from "../../../../src/metadata/features.ts";
-import { featureRanges } from "../../../../src/metadata/image_snapshot.ts";
+import { featureRanges } from "../../../../src/metadata/replay/image_snapshot.ts";
 import { ErrorCode } from "../../../../src/protocol/error_codes.ts";
 import { describeConfigs } from "../../../../src/protocol/messages/32_describe_configs.ts";
 import { incrementalAlterConfigs } from "../../../../src/protocol/messages/44_incremental_alter_configs.ts";

@@ -8,7 +8,7 @@ import type {
   GroupRequestContext,
   GroupResponse,
 } from "../../../../src/coordinator/group/types.ts";
-import { ZERO_UUID } from "../../../../src/core/uuid.ts";
+import { ZERO_UUID } from "../../../../src/core/bytes/uuid.ts";
 import { ErrorCode } from "../../../../src/protocol/error_codes.ts";
 import type { JoinGroupResponse } from "../../../../src/protocol/messages/11_join_group.ts";
 import { subscription } from "../../../transcripts/group/request.ts";

@@ -5,9 +5,12 @@
 
 import assert from "node:assert/strict";
 import type { Uuid } from "../../../../src/core/ids.ts";
-import { readAssignment, readSubscription } from "../../../../src/coordinator/group/consumer/embedded.ts";
+import {
+  readAssignment,
+  readSubscription,
+} from "../../../../src/coordinator/group/consumer/changeover/embedded.ts";
 import type { GroupConfig, GroupRequest, GroupResponse } from "../../../../src/coordinator/group/types.ts";
-import { ByteWriter } from "../../../../src/core/bytes.ts";
+import { ByteWriter } from "../../../../src/core/bytes/bytes.ts";
 import { emptyImage, type PartitionImage, type TopicsImage } from "../../../../src/metadata/image.ts";
 import { codecOf } from "../../../../src/protocol/codec.ts";
 import {

@@ -8,8 +8,8 @@ import type {
   GroupResponse,
   OffsetFetchGroupResult,
 } from "../../../../src/coordinator/group/types.ts";
-import { ByteReader, ByteWriter } from "../../../../src/core/bytes.ts";
-import { ZERO_UUID } from "../../../../src/core/uuid.ts";
+import { ByteReader, ByteWriter } from "../../../../src/core/bytes/bytes.ts";
+import { ZERO_UUID } from "../../../../src/core/bytes/uuid.ts";
 import type { Uuid } from "../../../../src/core/ids.ts";
 import { codecOf } from "../../../../src/protocol/codec.ts";
 import { ErrorCode } from "../../../../src/protocol/error_codes.ts";

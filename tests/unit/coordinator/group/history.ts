@@ -14,8 +14,8 @@ import type {
   GroupResponse,
   Transition,
 } from "../../../../src/coordinator/group/types.ts";
-import type { Long } from "../../../../src/core/long.ts";
-import { ZERO_UUID } from "../../../../src/core/uuid.ts";
+import type { Long } from "../../../../src/core/bytes/long.ts";
+import { ZERO_UUID } from "../../../../src/core/bytes/uuid.ts";
 import { ErrorCode } from "../../../../src/protocol/error_codes.ts";
 import type { OffsetCommitResponse } from "../../../../src/protocol/messages/08_offset_commit.ts";
 import type { JoinGroupResponse } from "../../../../src/protocol/messages/11_join_group.ts";

@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import fc from "fast-check";
-import { Sharing } from "../../../../src/coordinator/group/consumer/sharing.ts";
+import { Sharing } from "../../../../src/coordinator/group/consumer/assignment/sharing.ts";
 
 Deno.test("the first of the smallest is found, also after one has become smaller", () => {
   const steps = fc.array(fc.tuple(fc.boolean(), fc.nat(9)), { maxLength: 50 });

@@ -6,7 +6,7 @@ import type { OfferedRecord } from "../../../../src/coordinator/share/acquisitio
 import { SharePartition } from "../../../../src/coordinator/share/share_partition.ts";
 import { StateBatches } from "../../../../src/coordinator/share/state_batches.ts";
 import type { Checkpoint, ShareSettings, StateBatch } from "../../../../src/coordinator/share/types.ts";
-import { partitionPoint } from "../../../../src/core/lists.ts";
+import { partitionPoint } from "../../../../src/core/collections/lists.ts";
 import { Prng } from "../../../../src/core/prng.ts";
 
 const { ACCEPT, RELEASE, REJECT } = AcknowledgeType;

@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import type { LeaderEpoch, Offset, Uuid } from "../../../../src/core/ids.ts";
 import { isSameLayout } from "../../../../src/http/dashboard/sampling/layout.ts";
-import { MetadataDelta } from "../../../../src/metadata/delta.ts";
+import { MetadataDelta } from "../../../../src/metadata/replay/delta.ts";
 import { LATEST_METADATA_VERSION } from "../../../../src/metadata/features.ts";
 import { emptyImage, type MetadataImage } from "../../../../src/metadata/image.ts";
 import { type MetadataRecordDraft, normalizeMetadataRecord } from "../../../../src/metadata/record_codec.ts";

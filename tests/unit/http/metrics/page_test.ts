@@ -1,7 +1,7 @@
 /** The page has its bounds, and gives others their turns. */
 
 import assert from "node:assert/strict";
-import { runSteps } from "../../../../src/core/runner.ts";
+import { runSteps } from "../../../../src/core/work/runner.ts";
 import { metricsPage } from "../../../../src/http/metrics/page.ts";
 import type { MetricsSource } from "../../../../src/metrics/samples.ts";
 import { parseMetrics, type Sample } from "../../../harness/metrics.ts";

@@ -1,7 +1,7 @@
 /** Monitors that ask at the same time cost one page, and none of them gets an old one. */
 
 import assert from "node:assert/strict";
-import { encodeUtf8 } from "../../../../src/core/bytes.ts";
+import { encodeUtf8 } from "../../../../src/core/bytes/bytes.ts";
 import { SharedPages } from "../../../../src/http/metrics/shared_pages.ts";
 
 const decoder = new TextDecoder();

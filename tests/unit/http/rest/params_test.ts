@@ -5,7 +5,7 @@ import { parsePosition } from "../../../../src/admin/fields.ts";
 import { continuationOf, rangesOf } from "../../../../src/http/rest/records/browse.ts";
 import { parsePartitions } from "../../../../src/http/rest/records/partition_list.ts";
 import { idOfOffsets, offsetsOfId } from "../../../../src/http/rest/records/stream.ts";
-import { produceTarget } from "../../../../src/http/rest/records/quick_produce.ts";
+import { produceTarget } from "../../../../src/http/rest/records/write/quick_produce.ts";
 import { Problem } from "../../../../src/http/rest/problem.ts";
 import { InvalidValue } from "../../../../src/admin/schema.ts";
 

@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { BrokerError, UnreachableError } from "../../../../src/client/errors.ts";
 import { Problem, problemOf, problemResponse, statusOfCode } from "../../../../src/http/rest/problem.ts";
-import { NetworkError } from "../../../../src/platform/network.ts";
+import { NetworkError } from "../../../../src/platform/network/network.ts";
 import { ErrorCode } from "../../../../src/protocol/error_codes.ts";
 
 Deno.test("Kafka's errors have the status that says whose fault they are", () => {

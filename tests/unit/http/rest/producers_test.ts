@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { Producers } from "../../../../src/http/rest/records/producers.ts";
+import { Producers } from "../../../../src/http/rest/records/write/producers.ts";
 import { FakeCluster } from "../../client/fake_cluster.ts";
 
 Deno.test("a producer makes way for a new one after 1,000 topics, and both store records", async () => {

@@ -2,15 +2,19 @@
 
 import assert from "node:assert/strict";
 import fc from "fast-check";
-import { encodeUtf8, textOf } from "../../../../src/core/bytes.ts";
-import { toBase64 } from "../../../../src/core/base64.ts";
-import { concatenate } from "../../../../src/core/byte_writer.ts";
-import { finish } from "../../../../src/core/steps.ts";
+import { encodeUtf8, textOf } from "../../../../src/core/bytes/bytes.ts";
+import { toBase64 } from "../../../../src/core/bytes/base64.ts";
+import { concatenate } from "../../../../src/core/bytes/byte_writer.ts";
+import { finish } from "../../../../src/core/work/steps.ts";
 import { chunksOf, jsonPieceSteps } from "../../../../src/http/json.ts";
-import { bytesOf, shownBytes, type ValueFormat } from "../../../../src/http/rest/records/json_values.ts";
+import {
+  bytesOf,
+  shownBytes,
+  type ValueFormat,
+} from "../../../../src/http/rest/records/write/json_values.ts";
 import { newRecord, recordJson, recordOf } from "../../../../src/http/rest/records/record_json.ts";
-import { parseExact, printExact } from "../../../../src/core/exact_json.ts";
-import { indexOfBytes } from "../../../../src/core/lists.ts";
+import { parseExact, printExact } from "../../../../src/core/text/exact_json.ts";
+import { indexOfBytes } from "../../../../src/core/collections/lists.ts";
 import { recordFilter, type SearchTerms } from "../../../../src/admin/records/search_terms.ts";
 import { InvalidValue, type Json } from "../../../../src/admin/schema.ts";
 

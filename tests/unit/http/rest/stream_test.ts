@@ -3,14 +3,14 @@
 import assert from "node:assert/strict";
 import { Producer } from "../../../../src/client/producer/producer.ts";
 import { BrokerConfig } from "../../../../src/config/broker_config.ts";
-import { encodeUtf8 } from "../../../../src/core/bytes.ts";
+import { encodeUtf8 } from "../../../../src/core/bytes/bytes.ts";
 import { Prng } from "../../../../src/core/prng.ts";
 import { silentLogger } from "../../../../src/core/logger.ts";
 import type { HttpContext } from "../../../../src/http/context.ts";
 import { anybody } from "../../../../src/http/sender.ts";
 import { RestContext } from "../../../../src/http/rest/context.ts";
 import { RecordStream, type StreamOptions } from "../../../../src/http/rest/records/stream.ts";
-import { denoPlatform } from "../../../../src/platform/adapters/deno.ts";
+import { denoPlatform } from "../../../../src/platform/adapters/deno/deno.ts";
 import { FakeCluster } from "../../client/fake_cluster.ts";
 
 /** The time between heartbeats: timers of so long wait for the test. */

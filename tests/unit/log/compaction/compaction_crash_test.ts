@@ -1,9 +1,9 @@
 /** Crashes while logs are compacted: no key loses its last record, and nothing comes back changed. */
 
 import assert from "node:assert/strict";
-import { encodeUtf8 } from "../../../../src/core/bytes.ts";
+import { encodeUtf8 } from "../../../../src/core/bytes/bytes.ts";
 import { Prng } from "../../../../src/core/prng.ts";
-import { ZERO_UUID } from "../../../../src/core/uuid.ts";
+import { ZERO_UUID } from "../../../../src/core/bytes/uuid.ts";
 import { LogManager } from "../../../../src/log/log_manager.ts";
 import type { PartitionLog } from "../../../../src/log/partition_log.ts";
 import { DiskError } from "../../../../src/platform/disk.ts";

@@ -1,8 +1,8 @@
 /** Which logs of a node are compacted, in which order, and what happens to those that cannot be. */
 
 import assert from "node:assert/strict";
-import { encodeUtf8 } from "../../../../src/core/bytes.ts";
-import { ZERO_UUID } from "../../../../src/core/uuid.ts";
+import { encodeUtf8 } from "../../../../src/core/bytes/bytes.ts";
+import { ZERO_UUID } from "../../../../src/core/bytes/uuid.ts";
 import type { LogConfig } from "../../../../src/log/log_config.ts";
 import type { LogEvent } from "../../../../src/log/log_context.ts";
 import { LogManager } from "../../../../src/log/log_manager.ts";

@@ -1,9 +1,9 @@
 /** A compaction that is cut short at every single operation on the disk: by a crash, by an error, by a full disk. */
 
 import assert from "node:assert/strict";
-import { encodeUtf8 } from "../../../../src/core/bytes.ts";
+import { encodeUtf8 } from "../../../../src/core/bytes/bytes.ts";
 import { Prng } from "../../../../src/core/prng.ts";
-import { ZERO_UUID } from "../../../../src/core/uuid.ts";
+import { ZERO_UUID } from "../../../../src/core/bytes/uuid.ts";
 import { LogManager } from "../../../../src/log/log_manager.ts";
 import type { PartitionLog } from "../../../../src/log/partition_log.ts";
 import { DiskError, type DiskErrorCode } from "../../../../src/platform/disk.ts";

@@ -1,9 +1,9 @@
 /** Compaction compared with a simple model over random histories, and what it leaves alone. */
 
 import assert from "node:assert/strict";
-import type { Long } from "../../../../src/core/long.ts";
-import { ByteQuota } from "../../../../src/core/byte_quota.ts";
-import { encodeUtf8 } from "../../../../src/core/bytes.ts";
+import type { Long } from "../../../../src/core/bytes/long.ts";
+import { ByteQuota } from "../../../../src/core/work/byte_quota.ts";
+import { encodeUtf8 } from "../../../../src/core/bytes/bytes.ts";
 import { Prng } from "../../../../src/core/prng.ts";
 import { type CompactionResult, compactLog } from "../../../../src/log/compaction/compaction.ts";
 import { planCompaction } from "../../../../src/log/compaction/compaction_plan.ts";

@@ -1,7 +1,7 @@
 /** The keyed hash and the map of offsets. */
 
 import assert from "node:assert/strict";
-import { encodeUtf8 } from "../../../../src/core/bytes.ts";
+import { encodeUtf8 } from "../../../../src/core/bytes/bytes.ts";
 import { Prng } from "../../../../src/core/prng.ts";
 import { KeyHash } from "../../../../src/log/compaction/key_hash.ts";
 import { OffsetMap } from "../../../../src/log/compaction/offset_map.ts";

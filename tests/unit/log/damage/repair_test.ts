@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import type { Copy, CopySource } from "../../../../src/log/damage/segment_repair.ts";
 import { repairSegments } from "../../../../src/log/damage/segment_repair.ts";
-import { INVENTORY, offsetPath, SEGMENT_FILE_SUFFIXES } from "../../../../src/log/file_names.ts";
+import { INVENTORY, offsetPath, SEGMENT_FILE_SUFFIXES } from "../../../../src/log/files/file_names.ts";
 import type { PartitionLog } from "../../../../src/log/partition_log.ts";
 import { abortedTransactions } from "../../../../src/log/producers/aborted_transactions.ts";
 import { enforceRetention, newestMs } from "../../../../src/log/retention/retention.ts";

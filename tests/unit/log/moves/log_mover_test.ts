@@ -3,8 +3,8 @@
 import assert from "node:assert/strict";
 import type { Uuid } from "../../../../src/core/ids.ts";
 import { Prng } from "../../../../src/core/prng.ts";
-import { writeOffsetCheckpoint } from "../../../../src/log/checkpoint_file.ts";
-import { RECOVERY_POINT_CHECKPOINT } from "../../../../src/log/file_names.ts";
+import { writeOffsetCheckpoint } from "../../../../src/log/files/checkpoint_file.ts";
+import { RECOVERY_POINT_CHECKPOINT } from "../../../../src/log/files/file_names.ts";
 import { LogManager } from "../../../../src/log/log_manager.ts";
 import { LogMover, type LogMoverSettings } from "../../../../src/log/moves/log_mover.ts";
 import type { PartitionLog } from "../../../../src/log/partition_log.ts";

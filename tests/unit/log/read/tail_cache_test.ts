@@ -2,8 +2,8 @@
 
 import assert from "node:assert/strict";
 import fc from "fast-check";
-import { DELETED_SUFFIX } from "../../../../src/log/file_names.ts";
-import { createSegment } from "../../../../src/log/log_segments.ts";
+import { DELETED_SUFFIX } from "../../../../src/log/files/file_names.ts";
+import { createSegment } from "../../../../src/log/segments/log_segments.ts";
 import { BorrowedBytes } from "../../../../src/log/read/log_read.ts";
 import { LogTail, TailCache, type TailSlice } from "../../../../src/log/read/tail_cache.ts";
 import { BatchView } from "../../../../src/records/batch.ts";

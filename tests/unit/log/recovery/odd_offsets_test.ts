@@ -4,7 +4,7 @@
  */
 
 import assert from "node:assert/strict";
-import { encodeUtf8 } from "../../../../src/core/bytes.ts";
+import { encodeUtf8 } from "../../../../src/core/bytes/bytes.ts";
 import type { PartitionLog } from "../../../../src/log/partition_log.ts";
 import { batches, setBaseOffset } from "../../../../src/records/batch.ts";
 import { oldRecordsOf } from "../../records/old_records.ts";

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
-import { diskError, onDisk } from "../../../../src/platform/adapters/disk_errors.ts";
-import { networkError, plainHost } from "../../../../src/platform/adapters/network_errors.ts";
+import { diskError, onDisk } from "../../../../src/platform/adapters/disk/disk_errors.ts";
+import { networkError, plainHost } from "../../../../src/platform/adapters/network/network_errors.ts";
 import { DiskError } from "../../../../src/platform/disk.ts";
 
 function systemError(code: string, message: string): Error {

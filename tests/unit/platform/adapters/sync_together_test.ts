@@ -1,7 +1,7 @@
 /** One sync for all who wait, of whole file systems. */
 
 import assert from "node:assert/strict";
-import { denoPlatform } from "../../../../src/platform/adapters/deno.ts";
+import { denoPlatform } from "../../../../src/platform/adapters/deno/deno.ts";
 import type { Disk } from "../../../../src/platform/disk.ts";
 
 const ignore = Deno.build.os !== "linux";

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { Buffer } from "node:buffer";
 import { setImmediate } from "node:timers";
-import type { Loop } from "../../../../src/core/runner.ts";
+import type { Loop } from "../../../../src/core/work/runner.ts";
 import {
   compress,
   type CompressionName,

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { Buffer } from "node:buffer";
 import { createFileRegistry, fromBinary, toJson } from "@bufbuild/protobuf";
 import { FileDescriptorProtoSchema } from "@bufbuild/protobuf/wkt";
-import { ByteReader } from "../../../../src/core/byte_reader.ts";
+import { ByteReader } from "../../../../src/core/bytes/byte_reader.ts";
 import { decodeValue, JsonOutput } from "../../../../src/schemas/json_output.ts";
 import { builtInFiles } from "../../../../src/schemas/protobuf/built_in.ts";
 import fc from "fast-check";

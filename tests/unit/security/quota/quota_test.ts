@@ -2,13 +2,13 @@
 
 import assert from "node:assert/strict";
 import { silentLogger } from "../../../../src/core/logger.ts";
-import { denoPlatform } from "../../../../src/platform/adapters/deno.ts";
+import { denoPlatform } from "../../../../src/platform/adapters/deno/deno.ts";
 import { entityProblem, limitProblem } from "../../../../src/security/quota/entities.ts";
 import { HostAddresses } from "../../../../src/security/quota/host_addresses.ts";
 import { ClientLimits } from "../../../../src/security/quota/limits.ts";
 import { RateMeters, TokenMeters } from "../../../../src/security/quota/meters.ts";
-import { AcceptRate } from "../../../../src/server/accept_rate.ts";
-import { ConnectionQuota } from "../../../../src/server/connection_quota.ts";
+import { AcceptRate } from "../../../../src/server/limits/accept_rate.ts";
+import { ConnectionQuota } from "../../../../src/server/limits/connection_quota.ts";
 import { until } from "../../../harness/eventually.ts";
 
 const KIND = "producer_byte_rate";

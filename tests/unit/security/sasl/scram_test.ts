@@ -4,7 +4,7 @@ import assert from "node:assert/strict";
 import { Prng } from "../../../../src/core/prng.ts";
 import { scramKey } from "../../../../src/metadata/image.ts";
 import { emptyImage } from "../../../../src/metadata/image.ts";
-import { Accounts } from "../../../../src/node/accounts.ts";
+import { Accounts } from "../../../../src/node/login/accounts.ts";
 import { type ClientLogin, scramLogin } from "../../../../src/security/sasl/client_login.ts";
 import type { SaslExchange, SaslStep } from "../../../../src/security/sasl/exchange.ts";
 import {
@@ -12,9 +12,9 @@ import {
   saltPassword,
   SCRAM_MECHANISMS,
   type ScramMechanism,
-} from "../../../../src/security/sasl/scram_keys.ts";
-import { fromBase64 } from "../../../../src/security/sasl/scram_messages.ts";
-import { scramExchange } from "../../../../src/security/sasl/scram_server.ts";
+} from "../../../../src/security/sasl/scram/scram_keys.ts";
+import { fromBase64 } from "../../../../src/security/sasl/scram/scram_messages.ts";
+import { scramExchange } from "../../../../src/security/sasl/scram/scram_server.ts";
 import { damagedBytes } from "../../../harness/mutate.ts";
 
 const random = new Prng(77);

@@ -5,14 +5,14 @@ import fc from "fast-check";
 import type { Assignor } from "../../../../src/client/group/assignors/assignor.ts";
 import type { TopicPartitions } from "../../../../src/client/group/consumer_protocol.ts";
 import { stream } from "../../../../src/stream/index.ts";
-import { declared } from "../../../../src/stream/program.ts";
+import { declared } from "../../../../src/stream/graph/program.ts";
 import {
   type Lags,
   standbyAssignor,
   type StandbyPlan,
 } from "../../../../src/stream/runtime/standby_assignor.ts";
-import { topologyOf } from "../../../../src/stream/subtopologies.ts";
-import type { Topology } from "../../../../src/stream/topology.ts";
+import { topologyOf } from "../../../../src/stream/graph/subtopologies.ts";
+import type { Topology } from "../../../../src/stream/graph/topology.ts";
 
 const REPARTITION = "app-by-word-repartition";
 

@@ -1,23 +1,23 @@
 /** How tasks begin: with what was committed for them, and only as long as they belong to the instance. */
 
 import assert from "node:assert/strict";
-import type { GroupConsumer } from "../../../../src/client/group/group_consumer.ts";
+import type { GroupConsumer } from "../../../../src/client/group/member/group_consumer.ts";
 import type { CommittedOffset } from "../../../../src/client/group/group_offsets.ts";
-import { encodeUtf8 } from "../../../../src/core/bytes.ts";
+import { encodeUtf8 } from "../../../../src/core/bytes/bytes.ts";
 import { BatchBuilder } from "../../../../src/records/batch_builder.ts";
 import { FetchedRecords } from "../../../../src/client/consumer/fetched.ts";
-import { GlobalTables } from "../../../../src/stream/global_tables.ts";
+import { GlobalTables } from "../../../../src/stream/task/global_tables.ts";
 import { stream } from "../../../../src/stream/index.ts";
-import { declared } from "../../../../src/stream/program.ts";
+import { declared } from "../../../../src/stream/graph/program.ts";
 import { Input } from "../../../../src/stream/runtime/input.ts";
 import { LateRecords } from "../../../../src/stream/runtime/late_records.ts";
 import { ProblemCounts } from "../../../../src/stream/runtime/problem_counts.ts";
 import { defaultStreamOptions } from "../../../../src/stream/runtime/options.ts";
-import { Outbox } from "../../../../src/stream/runtime/outbox.ts";
+import { Outbox } from "../../../../src/stream/runtime/output/outbox.ts";
 import { Tasks } from "../../../../src/stream/runtime/tasks.ts";
-import { atLeastOnceWriter } from "../../../../src/stream/runtime/writer.ts";
-import { StateMemory } from "../../../../src/stream/stores/memory.ts";
-import { topologyOf } from "../../../../src/stream/subtopologies.ts";
+import { atLeastOnceWriter } from "../../../../src/stream/runtime/output/writer.ts";
+import { StateMemory } from "../../../../src/stream/stores/rows/memory.ts";
+import { topologyOf } from "../../../../src/stream/graph/subtopologies.ts";
 import { until } from "../../../harness/eventually.ts";
 import { FakeCluster } from "../../client/fake_cluster.ts";
 import { stateParts } from "./state_parts.ts";

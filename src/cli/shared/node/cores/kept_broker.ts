@@ -2,12 +2,12 @@
 
 import type { BrokerConfig } from "../../../../config/broker_config.ts";
 import { messageOf } from "../../../../core/errors.ts";
-import { encodeUtf8 } from "../../../../core/utf8.ts";
+import { encodeUtf8 } from "../../../../core/bytes/utf8.ts";
 import type { Neighbours } from "../../../../node/http/neighbours.ts";
-import type { LocalRoute } from "../../../../platform/local_routes.ts";
-import type { Address } from "../../../../platform/network.ts";
+import type { LocalRoute } from "../../../../platform/network/local_routes.ts";
+import type { Address } from "../../../../platform/network/network.ts";
 import type { Process } from "../../../../platform/process.ts";
-import { KeptProcess } from "../../../kept_process.ts";
+import { KeptProcess } from "../kept_process.ts";
 import { linesOf } from "../../../../platform/lines.ts";
 import { MEMBER_VARIABLE, type MemberPlace, withSettings } from "./member_settings.ts";
 

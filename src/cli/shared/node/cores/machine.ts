@@ -6,12 +6,12 @@
 
 import type { BrokerConfig } from "../../../../config/broker_config.ts";
 import { messageOf } from "../../../../core/errors.ts";
-import { uuidFromRandom } from "../../../../core/uuid.ts";
-import { configuredListeners, endpointOf } from "../../../../node/listeners.ts";
-import { interBrokerListener } from "../../../../node/peer_login.ts";
-import { isSameAddress } from "../../../../platform/address.ts";
-import type { LocalRoute } from "../../../../platform/local_routes.ts";
-import type { Address } from "../../../../platform/network.ts";
+import { uuidFromRandom } from "../../../../core/bytes/uuid.ts";
+import { configuredListeners, endpointOf } from "../../../../node/listeners/listeners.ts";
+import { interBrokerListener } from "../../../../node/login/peer_login.ts";
+import { isSameAddress } from "../../../../platform/network/address.ts";
+import type { LocalRoute } from "../../../../platform/network/local_routes.ts";
+import type { Address } from "../../../../platform/network/network.ts";
 import type { CliContext } from "../../../context.ts";
 import type { Ready } from "../ready.ts";
 import type { Run } from "../run.ts";

@@ -1,9 +1,9 @@
 /** One of the brokers of this machine, as its parent process sees it. */
 
-import { encodeUtf8 } from "../../../../core/bytes.ts";
+import { encodeUtf8 } from "../../../../core/bytes/bytes.ts";
 import { messageOf } from "../../../../core/errors.ts";
 import type { Logger } from "../../../../core/logger.ts";
-import { formatAddress } from "../../../../platform/address.ts";
+import { formatAddress } from "../../../../platform/network/address.ts";
 import type { Platform } from "../../../../platform/platform.ts";
 import type { ChildProcess, Process } from "../../../../platform/process.ts";
 import {

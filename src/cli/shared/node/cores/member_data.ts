@@ -1,8 +1,8 @@
 /** Where the brokers of a machine keep their data: the first one in the configured directories, the others within them. */
 
 import type { BrokerConfig } from "../../../../config/broker_config.ts";
-import { partitionIn } from "../../../../log/directory_entries.ts";
-import { STRAY_DIRECTORY_SUFFIX } from "../../../../log/file_names.ts";
+import { partitionIn } from "../../../../log/files/directory_entries.ts";
+import { STRAY_DIRECTORY_SUFFIX } from "../../../../log/files/file_names.ts";
 import type { Disk } from "../../../../platform/disk.ts";
 
 /** The directory with those of the other brokers. No partition has such a name. */

@@ -2,10 +2,10 @@
 
 import { BrokerConfig } from "../../../../config/broker_config.ts";
 import { httpAddress } from "../../../../http/listen.ts";
-import { configuredListeners } from "../../../../node/listeners.ts";
-import { formatAddress } from "../../../../platform/address.ts";
-import type { LocalRoute } from "../../../../platform/local_routes.ts";
-import type { Address } from "../../../../platform/network.ts";
+import { configuredListeners } from "../../../../node/listeners/listeners.ts";
+import { formatAddress } from "../../../../platform/network/address.ts";
+import type { LocalRoute } from "../../../../platform/network/local_routes.ts";
+import type { Address } from "../../../../platform/network/network.ts";
 import { directoriesOf, memberDirectory } from "./member_data.ts";
 import type { Ports, PortWish } from "./ports.ts";
 

@@ -4,7 +4,7 @@
  */
 
 import { UsageError } from "../../../../core/errors.ts";
-import { type Address, type Network, NetworkError } from "../../../../platform/network.ts";
+import { type Address, type Network, NetworkError } from "../../../../platform/network/network.ts";
 
 /** A listener as it is configured; port 0 leaves the choice to the system. */
 export interface PortWish {

@@ -1,8 +1,12 @@
 /** How the brokers of a machine reach each other, whatever they advertise. */
 
 import type { BrokerConfig } from "../../../../config/broker_config.ts";
-import { configuredListeners, controllerAddresses, endpointOf } from "../../../../node/listeners.ts";
-import { type LocalRoute, localRoute } from "../../../../platform/local_routes.ts";
+import {
+  configuredListeners,
+  controllerAddresses,
+  endpointOf,
+} from "../../../../node/listeners/listeners.ts";
+import { type LocalRoute, localRoute } from "../../../../platform/network/local_routes.ts";
 import type { Ready } from "../ready.ts";
 
 /**

@@ -3,7 +3,7 @@
  * groups on the right. Heights are in proportion to records a second, but nothing is too thin to be seen.
  */
 
-import { sum } from "../../../../core/lists.ts";
+import { sum } from "../../../../core/collections/lists.ts";
 
 export interface FlowTopic {
   readonly name: string;

@@ -7,7 +7,7 @@ import type { explainAccess } from "../../../../admin/access/explain.ts";
 import type { listQuotas } from "../../../../admin/access/quotas.ts";
 import type { listUsers } from "../../../../admin/access/users.ts";
 import type { OutputOf } from "../../../../admin/operation.ts";
-import { visible } from "../../../../core/visible.ts";
+import { visible } from "../../../../core/text/visible.ts";
 import { path, request } from "../api.ts";
 import { Chip, Empty, Loaded, PageHead, Panel, Tabs } from "../parts/basics.tsx";
 import { ConfirmButton, DialogButton, FormDialog } from "../parts/dialog.tsx";

@@ -4,7 +4,7 @@
 import { useSignal } from "@preact/signals";
 import type { ComponentChildren } from "preact";
 import type { PlannedMove } from "../../../../admin/brokers.ts";
-import { sum } from "../../../../core/lists.ts";
+import { sum } from "../../../../core/collections/lists.ts";
 import { path, request } from "../api.ts";
 import { bytes, plural } from "../format.ts";
 import { Note, PageHead } from "../parts/basics.tsx";

@@ -5,7 +5,7 @@ import { useSignal } from "@preact/signals";
 import type { ComponentChildren } from "preact";
 import type { describeTopicConfigs } from "../../../../admin/configs.ts";
 import type { OutputOf } from "../../../../admin/operation.ts";
-import { visible } from "../../../../core/visible.ts";
+import { visible } from "../../../../core/text/visible.ts";
 import { path, request } from "../api.ts";
 import { bytes, duration, UNKNOWN } from "../format.ts";
 import { Chip, Empty, Loaded, Panel } from "../parts/basics.tsx";

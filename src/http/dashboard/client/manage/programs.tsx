@@ -3,7 +3,7 @@
 
 import type { OutputOf } from "../../../../admin/operation.ts";
 import type { listPrograms, programLogs } from "../../../../admin/programs.ts";
-import { visibleLines } from "../../../../core/visible.ts";
+import { visibleLines } from "../../../../core/text/visible.ts";
 import { path, request } from "../api.ts";
 import { timestamp, UNKNOWN } from "../format.ts";
 import { Chip, Empty, Loaded, PageHead, Panel, type Tone } from "../parts/basics.tsx";

@@ -3,7 +3,7 @@
 
 import { useSignal } from "@preact/signals";
 import { diffLines } from "diff";
-import { visible, visibleLines } from "../../../../core/visible.ts";
+import { visible, visibleLines } from "../../../../core/text/visible.ts";
 import { path, request } from "../api.ts";
 import { Empty, Loaded, Note, PageHead, Panel } from "../parts/basics.tsx";
 import { DialogButton, FormDialog } from "../parts/dialog.tsx";

@@ -3,7 +3,7 @@
 
 import type { ComponentChildren } from "preact";
 import { useEffect, useRef } from "preact/hooks";
-import { visible } from "../../../../core/visible.ts";
+import { visible } from "../../../../core/text/visible.ts";
 import type { Answer } from "../state/answer.ts";
 
 export type Tone = "words" | "plain" | "good" | "warn" | "bad" | "accent" | "quiet";

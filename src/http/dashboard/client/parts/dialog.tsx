@@ -5,7 +5,7 @@ import { useSignal } from "@preact/signals";
 import type { ComponentChildren } from "preact";
 import { useEffect, useRef } from "preact/hooks";
 import { messageOf } from "../../../../core/errors.ts";
-import { visible } from "../../../../core/visible.ts";
+import { visible } from "../../../../core/text/visible.ts";
 import { request } from "../api.ts";
 import { goTo } from "../state/route.ts";
 import { Note } from "./basics.tsx";

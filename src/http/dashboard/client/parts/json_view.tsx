@@ -3,7 +3,7 @@
 
 import { useSignal } from "@preact/signals";
 import type { ComponentChildren } from "preact";
-import { visibleLines } from "../../../../core/visible.ts";
+import { visibleLines } from "../../../../core/text/visible.ts";
 import { isJson, prettyJson, type Token } from "../records/json_text.ts";
 
 export function ValueView({ text, base64 }: { text: string | null | undefined; base64: string | undefined }) {

@@ -2,7 +2,7 @@
 /** Tables: any one, one that is described by its columns, and one that the reader can sort. */
 
 import type { ComponentChildren } from "preact";
-import { visible } from "../../../../core/visible.ts";
+import { visible } from "../../../../core/text/visible.ts";
 import { useAddress } from "../state/route.ts";
 
 /** A wide table that scrolls on a narrow window, by keyboard too. `heads` are its `th` elements. */

@@ -4,7 +4,7 @@
 import { useSignal } from "@preact/signals";
 import { useEffect, useMemo } from "preact/hooks";
 import { messageOf } from "../../../../core/errors.ts";
-import { printExact } from "../../../../core/exact_json.ts";
+import { printExact } from "../../../../core/text/exact_json.ts";
 import type { RecordJson } from "../../../rest/records/record_json.ts";
 import { count, plural } from "../format.ts";
 import { Note } from "../parts/basics.tsx";

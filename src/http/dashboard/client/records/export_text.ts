@@ -1,6 +1,6 @@
 /** Records as lines of an exported file. */
 
-import { printExact } from "../../../../core/exact_json.ts";
+import { printExact } from "../../../../core/text/exact_json.ts";
 import type { RecordJson } from "../../../rest/records/record_json.ts";
 import { fieldOf, storedRecord, textOf } from "./stored_record.ts";
 

@@ -1,6 +1,6 @@
 /** JSON made readable without reading it as values, so that long numbers keep all their digits. */
 
-import { checkNesting } from "../../../../core/exact_json.ts";
+import { checkNesting } from "../../../../core/text/exact_json.ts";
 
 export type TokenKind = "name" | "text" | "number" | "word" | "mark";
 

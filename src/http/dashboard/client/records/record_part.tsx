@@ -1,7 +1,7 @@
 /** @jsxImportSource preact */
 /** The key or the value of a record; with a schema, also the decoded form. */
 
-import { visible } from "../../../../core/visible.ts";
+import { visible } from "../../../../core/text/visible.ts";
 import { path } from "../api.ts";
 import { Note } from "../parts/basics.tsx";
 import { ValueView } from "../parts/json_view.tsx";

@@ -3,7 +3,7 @@
 
 import { useSignal } from "@preact/signals";
 import { useMemo } from "preact/hooks";
-import { visible, visibleLines } from "../../../../core/visible.ts";
+import { visible, visibleLines } from "../../../../core/text/visible.ts";
 import { count, timestamp } from "../format.ts";
 import { hrefOf, route } from "../state/route.ts";
 import { headsOf, Table } from "../parts/table.tsx";

@@ -8,7 +8,7 @@ import { path, request } from "../api.ts";
 import { Note } from "../parts/basics.tsx";
 import { FormDialog } from "../parts/dialog.tsx";
 import { Choice, TextArea } from "../parts/fields.tsx";
-import { HeaderFields, jsonOf } from "../screens/produce.tsx";
+import { HeaderFields, jsonOf } from "../screens/topics/produce.tsx";
 import { useAnswer } from "../state/answer.ts";
 import { session } from "../state/live.ts";
 import { decodedOf, type Header, type StoredRecord } from "./stored_record.ts";

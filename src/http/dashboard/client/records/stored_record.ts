@@ -1,6 +1,6 @@
 /** Converts records of the REST interface for the screen. */
 
-import { isFields, longOf, parseExact, printExact } from "../../../../core/exact_json.ts";
+import { isFields, longOf, parseExact, printExact } from "../../../../core/text/exact_json.ts";
 import type { RecordJson } from "../../../rest/records/record_json.ts";
 
 export type UsedSchema = NonNullable<RecordJson["valueSchema"]>;

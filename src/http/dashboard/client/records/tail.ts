@@ -1,6 +1,6 @@
 /** Follows a topic: the matching records as they arrive, the newest first. */
 
-import { parseExact } from "../../../../core/exact_json.ts";
+import { parseExact } from "../../../../core/text/exact_json.ts";
 import type { RecordJson } from "../../../rest/records/record_json.ts";
 import { here, path } from "../api.ts";
 import { type StoredRecord, storedRecord } from "./stored_record.ts";

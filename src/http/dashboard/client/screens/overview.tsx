@@ -9,7 +9,7 @@ import { beat, latestRate, layout, pulse } from "../state/live.ts";
 import { hrefOf } from "../state/route.ts";
 import { brokerViews, groupViews, topicShapes, topicViews, troubles, withInternal } from "../state/view.ts";
 import { FirstRecord } from "./first_record.tsx";
-import { BusyTopics } from "./busy_topics.tsx";
+import { BusyTopics } from "./topics/busy_topics.tsx";
 import { NodePanel } from "./node_panel.tsx";
 import { OpenTransactions } from "./open_transactions.tsx";
 

@@ -9,7 +9,7 @@ import { ColumnTable } from "../parts/table.tsx";
 import { beat, pulse, storage } from "../state/live.ts";
 import { hrefOf } from "../state/route.ts";
 import { brokerViews, partitionShapes } from "../state/view.ts";
-import { Replicas } from "./partition_table.tsx";
+import { Replicas } from "./topics/partition_table.tsx";
 
 const lineColours = ["--water", "--water-2", "--gold", "--good", "--bad"];
 

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { leaveForGood, stayAfterAll } from "../../../../../src/cli/shared/node/cores/leave.ts";
 import type { Run } from "../../../../../src/cli/shared/node/run.ts";
 import { silentLogger } from "../../../../../src/core/logger.ts";
-import { denoPlatform } from "../../../../../src/platform/adapters/deno.ts";
+import { denoPlatform } from "../../../../../src/platform/adapters/deno/deno.ts";
 import { incrementalAlterConfigs } from "../../../../../src/protocol/messages/44_incremental_alter_configs.ts";
 import { temporaryDirectory } from "../../../../harness/broker.ts";
 import { FakeCluster } from "../../../client/fake_cluster.ts";

@@ -5,9 +5,9 @@ import { Machine, type MachineRun } from "../../../../../src/cli/shared/node/cor
 import { MEMBER_VARIABLE } from "../../../../../src/cli/shared/node/cores/member_settings.ts";
 import { BrokerConfig } from "../../../../../src/config/broker_config.ts";
 import { silentLogger } from "../../../../../src/core/logger.ts";
-import { denoPlatform } from "../../../../../src/platform/adapters/deno.ts";
+import { denoPlatform } from "../../../../../src/platform/adapters/deno/deno.ts";
 import { DiskError } from "../../../../../src/platform/disk.ts";
-import { MemoryNetwork } from "../../../../../src/platform/memory_network.ts";
+import { MemoryNetwork } from "../../../../../src/platform/network/memory_network.ts";
 import type { ChildProcess } from "../../../../../src/platform/process.ts";
 import { temporaryDirectory } from "../../../../harness/broker.ts";
 import { becomes } from "../../../../harness/eventually.ts";

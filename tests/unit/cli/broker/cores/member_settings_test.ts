@@ -8,7 +8,7 @@ import {
 } from "../../../../../src/cli/shared/node/cores/member_settings.ts";
 import { Ports } from "../../../../../src/cli/shared/node/cores/ports.ts";
 import { BrokerConfig } from "../../../../../src/config/broker_config.ts";
-import { MemoryNetwork } from "../../../../../src/platform/memory_network.ts";
+import { MemoryNetwork } from "../../../../../src/platform/network/memory_network.ts";
 
 type Settings = Parameters<typeof BrokerConfig.of>[0];
 

@@ -1,0 +1,81 @@
+/** Which tests `deno task ok --changed` runs: those of the files that are not pushed yet. */
+
+import { basename, dirname } from "node:path";
+import { runProgram } from "../checks/check.ts";
+import { type Import, importsOf } from "../checks/layers.ts";
+import { ownFiles } from "../checks/program.ts";
+
+/** What every test imports that runs whole nodes: as processes, or within the test. */
+const WHOLE_NODE = ["tests/harness/sluice_command.ts", "src/node/node.ts"];
+
+/** What stands for all tests that run whole nodes, which take a quarter of an hour. */
+const SAMPLE = ["protocol", "produce", "tail"].map((name) => `tests/integration/${name}_test.ts`);
+
+/** `produce` for the handler `00_produce.ts` and for `produce_test.ts`. */
+const subjectOf = (path: string) => basename(path).replace(/^\d+_|(_test)?\.ts$/g, "");
+
+/** The files that import one of these, directly or through others, and these. */
+function dependents(paths: Iterable<string>, imports: readonly Import[]): Set<string> {
+  const importers = Map.groupBy(imports.filter(({ typeOnly }) => !typeOnly), ({ to }) => to);
+  const found = new Set(paths);
+  for (const path of found) {
+    for (const { from } of importers.get(path) ?? []) found.add(from);
+  }
+  return found;
+}
+
+/** The tests in the nearest folder above a file of test data. */
+function testsAround(path: string, tests: readonly string[]): readonly string[] {
+  const folder = dirname(path);
+  if (!folder.startsWith("tests")) return [];
+  const beside = tests.filter((test) => dirname(test) === folder);
+  return beside.length > 0 ? beside : testsAround(folder, tests);
+}
+
+/** The sources of the repository, and what they import. */
+export interface Sources {
+  readonly paths: readonly string[];
+  readonly imports: readonly Import[];
+}
+
+/**
+ * The tests that a change may break: those that import what changed. Of those that run whole nodes there is only a sample,
+ * what has changed itself, and what has the name of a changed file.
+ */
+export function testsOf(changed: readonly string[], { paths, imports }: Sources): string[] {
+  const tests = paths.filter((path) => path.endsWith("_test.ts"));
+  const data = changed.filter((path) => !path.endsWith(".ts"));
+  const affected = dependents([...changed, ...data.flatMap((path) => testsAround(path, tests))], imports);
+  const ofNodes = dependents(WHOLE_NODE, imports);
+  const isNodeAffected = [...affected].some((path) => ofNodes.has(path) && !tests.includes(path));
+  const subjects = new Set(changed.map(subjectOf));
+  return tests.filter((test) => {
+    if (!ofNodes.has(test)) return affected.has(test);
+    return subjects.has(subjectOf(test)) || (isNodeAffected && SAMPLE.includes(test));
+  });
+}
+
+/** What Git prints, line by line. */
+async function git(...args: string[]): Promise<string[]> {
+  const { success, output } = await runProgram("git", args);
+  if (!success) throw new Error(`git ${args.join(" ")}: ${output}`);
+  return output.split("\n").filter((line) => line !== "");
+}
+
+/** The files that differ from what was last pushed, new ones too. */
+async function changedFiles(): Promise<string[]> {
+  const [pushed] = await git("merge-base", "HEAD", "@{upstream}").catch(() => ["HEAD"]);
+  return [
+    ...await git("diff", "--name-only", pushed!),
+    ...await git("ls-files", "--others", "--exclude-standard"),
+  ];
+}
+
+/** The paths of the tests that the files changed since the last push may break. */
+export async function changedTests(): Promise<string[]> {
+  const files = ownFiles();
+  return testsOf(await changedFiles(), {
+    paths: files.map(({ path }) => path),
+    imports: files.flatMap(({ path, file }) => importsOf(path, file)),
+  });
+}

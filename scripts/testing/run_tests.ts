@@ -1,0 +1,195 @@
+/** Runs `deno test` and counts what it says. */
+
+import { constants, setPriority } from "node:os";
+import { exists, root, runProgram, sourcePaths } from "../checks/check.ts";
+
+/** How many tests passed, failed and were skipped. */
+export interface TestCounts {
+  readonly passed: number;
+  readonly failed: number;
+  readonly skipped: number;
+}
+
+/** Nothing was run. */
+export const NO_TESTS: TestCounts = { passed: 0, failed: 0, skipped: 0 };
+
+/** Reads the line that Deno's reporter ends with; null when the text holds none. */
+export function parseSummary(output: string): TestCounts | null {
+  let counts: TestCounts | null = null;
+  for (const match of output.matchAll(/^(?:ok|FAILED) \| (\d+) passed.*? \| (\d+) failed(.*)$/gm)) {
+    const ignored = /\| (\d+) ignored/.exec(match[3] ?? "")?.[1] ?? "0";
+    counts = { passed: Number(match[1]), failed: Number(match[2]), skipped: Number(ignored) };
+  }
+  return counts;
+}
+
+/** The plain line that says how it went. */
+export function summaryLine({ passed, failed, skipped }: TestCounts): string {
+  return `${passed} passed, ${failed} failed` + (skipped > 0 ? `, ${skipped} skipped` : "");
+}
+
+/** What a run says, kept until those that began before it are over. */
+interface Said {
+  readonly chunks: Uint8Array[];
+  isOver: boolean;
+}
+
+/** The runs that are not printed to their end, in the order in which they began. */
+const runs: Said[] = [];
+
+/** Prints what several runs say at the same time as if one had come after the other. */
+function print(): void {
+  for (let run = runs[0]; run !== undefined; run = runs[0]) {
+    for (const chunk of run.chunks.splice(0)) {
+      for (let at = 0; at < chunk.length;) at += Deno.stdout.writeSync(chunk.subarray(at));
+    }
+    if (!run.isOver) return;
+    runs.shift();
+  }
+}
+
+/** What one run may do. */
+interface RunOptions {
+  /** Lets other processes go first. */
+  readonly givesWay?: boolean;
+  /** The executable that is tested instead of the sources. */
+  readonly binary?: string;
+}
+
+/** One `deno test`. Types are checked by the gate, not here. */
+async function runOnce(args: readonly string[], options: RunOptions = {}): Promise<TestCounts> {
+  // Stream programs keep their stores there.
+  const XDG_STATE_HOME = Deno.makeTempDirSync({ prefix: "sluice-test-state-" });
+  const child = new Deno.Command(Deno.execPath(), {
+    args: ["test", "-A", "--no-check", "--preload=tests/harness/debugging.ts", ...args],
+    cwd: root,
+    env: {
+      NO_COLOR: "1",
+      XDG_STATE_HOME,
+      ...(options.binary === undefined ? {} : { SLUICE_BINARY: options.binary }),
+    },
+    stdout: "piped",
+    stderr: "inherit",
+  }).spawn();
+  const stop = () => child.kill("SIGTERM");
+  Deno.addSignalListener("SIGTERM", stop);
+  if (options.givesWay === true) setPriority(child.pid, constants.priority.PRIORITY_BELOW_NORMAL);
+  const decoder = new TextDecoder();
+  const said: Said = { chunks: [], isOver: false };
+  runs.push(said);
+  // The last part of the text has the summary.
+  let tail = "";
+  for await (const chunk of child.stdout) {
+    said.chunks.push(chunk);
+    print();
+    tail = (tail + decoder.decode(chunk, { stream: true })).slice(-65536);
+  }
+  said.isOver = true;
+  print();
+  const { success } = await child.status;
+  Deno.removeSignalListener("SIGTERM", stop);
+  Deno.removeSync(XDG_STATE_HOME, { recursive: true });
+  const counts = parseSummary(tail) ?? NO_TESTS;
+  // A file that cannot be loaded fails the run without failing a test.
+  return success || counts.failed > 0 ? counts : { ...counts, failed: 1 };
+}
+
+/** Tests that keep a processor busy. The others mostly wait, for other processes and for time to pass. */
+const BUSY = /^tests\/(fuzz|golden|simulation|unit)\//;
+
+/** What the sources do on their own runtime; the executable, which may have another, is asked everything. */
+const OF_SOURCES = ["cli", "crash", "http", "log_directories", "produce", "protocol", "tail"]
+  .map((name) => `tests/integration/${name}_test.ts`);
+
+/** Builds the executable that releases have, and runs its trial; its path, or null when that fails. */
+async function compile(): Promise<string | null> {
+  const { success, output } = await runProgram(Deno.execPath(), [
+    "run",
+    "-A",
+    "scripts/compile.ts",
+    "--with",
+    "bun",
+  ]);
+  if (success) return `${root}dist/sluice`;
+  console.error(output);
+  return null;
+}
+
+/** The counts of several runs together. */
+function sumOf(all: readonly TestCounts[]): TestCounts {
+  return all.reduce((total, { passed, failed, skipped }) => ({
+    passed: total.passed + passed,
+    failed: total.failed + failed,
+    skipped: total.skipped + skipped,
+  }), NO_TESTS);
+}
+
+/** Runs the tests in these files on two processors. */
+export async function runTestFiles(paths: readonly string[]): Promise<TestCounts> {
+  const halves = [0, 1].map((half) => paths.filter((_, index) => index % 2 === half));
+  return sumOf(await Promise.all(halves.filter((half) => half.length > 0).map((half) => runOnce(half))));
+}
+
+/** A part of the tests: the arguments of its run, and what that may do. */
+type Lot = readonly [args: readonly string[], options: RunOptions];
+
+/** What runs at the same time: something busy as long as there is any, beside much that waits. */
+interface Lots<T> {
+  readonly busy: T[];
+  readonly waiting: T[];
+}
+
+/** Divides test files into lots, which are paths. Unit tests are short: those of a folder run together. */
+export function lotsOf(files: readonly string[]): Lots<string> {
+  const paths = [...new Set(files.map((path) => path.replace(/^(tests\/unit\/\w+)\/.*/, "$1")))];
+  // Those with the clients and tools of others take longest, so they begin first.
+  const isInterop = (path: string) => path.startsWith("tests/interop/");
+  const isOther = (path: string) => !BUSY.test(path) && !isInterop(path);
+  return {
+    busy: paths.filter((path) => BUSY.test(path)),
+    waiting: [...paths.filter(isInterop), ...paths.filter(isOther)],
+  };
+}
+
+/** Runs four lots at a time, and says which failed. */
+async function runLots({ busy, waiting }: Lots<Lot>): Promise<TestCounts> {
+  const all: TestCounts[] = [];
+  const failed: string[] = [];
+  const work = async (...queues: readonly Lot[][]) => {
+    const next = () => queues.find((queue) => queue.length > 0)?.shift();
+    for (let lot = next(); lot !== undefined; lot = next()) {
+      const counts = await runOnce(...lot);
+      all.push(counts);
+      if (counts.failed > 0) failed.push(lot[0].at(-1)!);
+    }
+  };
+  const stop = () => void (busy.length = waiting.length = 0);
+  Deno.addSignalListener("SIGTERM", stop);
+  await Promise.all([work(busy, waiting), work(waiting, busy), work(waiting, busy), work(waiting, busy)]);
+  Deno.removeSignalListener("SIGTERM", stop);
+  if (failed.length > 0) console.log(`failed: ${failed.join(" ")}`);
+  return sumOf(all);
+}
+
+/**
+ * Runs the tests that the arguments name, from the sources, or all of them: then several lots at once, and what they say
+ * is printed as if one had come after the other. `withExecutable` builds the executable and asks it what needs a running
+ * node; the sources are then asked the shortest part of that.
+ */
+export async function runTests(
+  args: readonly string[],
+  { withExecutable = false } = {},
+): Promise<TestCounts> {
+  if (args.some((arg) => exists(arg))) return await runOnce(args);
+  const binary = withExecutable ? await compile() : undefined;
+  if (binary === null) return { ...NO_TESTS, failed: 1 };
+  const { busy, waiting } = lotsOf(sourcePaths().filter((path) => path.endsWith("_test.ts")));
+  const lot = (path: string, options: RunOptions): Lot => [[...args, path], options];
+  return await runLots({
+    busy: busy.map((path) => lot(path, { givesWay: true })),
+    waiting: [
+      ...waiting.map((path) => lot(path, binary === undefined ? {} : { binary })),
+      ...(binary === undefined ? [] : OF_SOURCES).map((path) => lot(path, {})),
+    ],
+  });
+}

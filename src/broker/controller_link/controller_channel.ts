@@ -1,0 +1,226 @@
+/**
+ * Sends a broker's requests to the active controller over one connection, which is in memory on a combined node.
+ * Requests that reach no controller, or one that is no longer active, are retried until their timeout, and immediately
+ * when the controller changes.
+ */
+
+import { messageOf } from "../../core/errors.ts";
+import type { Logger } from "../../core/logger.ts";
+import { ClientConnection, type ClientConnectionOptions } from "../../client/connection/connection.ts";
+import { isSameAddress } from "../../platform/network/address.ts";
+import type { Address } from "../../platform/network/network.ts";
+import { NetworkError } from "../../platform/network/network.ts";
+import type { Clock, Timers } from "../../platform/platform.ts";
+import { ErrorCode } from "../../protocol/error_codes.ts";
+import type { Api, Decoded, Encodable } from "../../protocol/schema.ts";
+
+export interface ControllerChannelOptions extends ClientConnectionOptions {
+  readonly clock: Clock;
+  readonly timers: Timers;
+  readonly logger: Logger;
+  /** Where the active controller listens, as far as this node knows; null while there is none. */
+  readonly controllerAddress: () => Address | null;
+  /** Calls `listener` whenever that address may have changed. Without it, the address is polled. */
+  readonly onControllerChange?: (listener: () => void) => void;
+}
+
+const FIRST_BACKOFF_MS = 5;
+const MAX_BACKOFF_MS = 160;
+/** The timeout for connecting to a controller and its ApiVersions. */
+const CONNECT_TIMEOUT_MS = 3_000;
+
+/** A connection that is being opened or is open. */
+interface Link {
+  readonly address: Address;
+  /** Rejects if the link is closed before the connection is established. */
+  readonly connection: Promise<ClientConnection>;
+  readonly giveUp: (reason: NetworkError) => void;
+}
+
+export class ControllerChannel {
+  readonly #options: ControllerChannelOptions;
+  #link: Link | undefined;
+  /** Retired connections, which only receive the responses to earlier requests. */
+  readonly #left = new Map<Link, ClientConnection>();
+  #closed = false;
+  readonly #pauses = new Set<() => void>();
+  readonly #listeners = new Set<() => void>();
+
+  constructor(options: ControllerChannelOptions) {
+    this.#options = options;
+    options.onControllerChange?.(() => this.#onChange());
+  }
+
+  /** Whether this node knows an active controller. */
+  get hasController(): boolean {
+    return this.#options.controllerAddress() !== null;
+  }
+
+  /** Calls `listener` whenever the active controller may have changed; returns a function that unsubscribes. */
+  onChange(listener: () => void): () => void {
+    this.#listeners.add(listener);
+    return () => this.#listeners.delete(listener);
+  }
+
+  /**
+   * Sends `request` and resolves with the response of an active controller. Rejects with `NetworkError` when none
+   * answered within `timeoutMs`.
+   */
+  send<A extends Api>(
+    api: A,
+    request: Encodable<A["request"]>,
+    options: { readonly version?: number; readonly timeoutMs?: number; readonly leaderTimeoutMs?: number } =
+      {},
+  ): Promise<Decoded<A["response"]>> {
+    const version = options.version === undefined ? {} : { version: options.version };
+    return this.ask(
+      api.name,
+      (connection, timeoutMs) => connection.send(api, request, { ...version, timeoutMs }),
+      options,
+    );
+  }
+
+  /**
+   * Like {@link send}, for callers that build the request once a controller is connected. `send` may be called several
+   * times.
+   */
+  async ask<Response>(
+    name: string,
+    send: (connection: ClientConnection, timeoutMs: number) => Promise<Response>,
+    options: {
+      readonly timeoutMs?: number;
+      /** How long to wait while there is no active controller. Default: the request timeout. */
+      readonly leaderTimeoutMs?: number;
+    } = {},
+  ): Promise<Response> {
+    const { clock, requestTimeoutMs } = this.#options;
+    const leaderlessMs = clock.monotonicMs() + (options.leaderTimeoutMs ?? Infinity);
+    const deadlineMs = clock.monotonicMs() + (options.timeoutMs ?? requestTimeoutMs);
+    for (let backoffMs = FIRST_BACKOFF_MS;; backoffMs = Math.min(backoffMs * 2, MAX_BACKOFF_MS)) {
+      const link = this.#connect();
+      let reason: unknown = "the controller is unknown";
+      if (link !== null) {
+        let connection: ClientConnection | undefined;
+        try {
+          connection = await link.connection;
+          const timeoutMs = deadlineMs - clock.monotonicMs();
+          if (timeoutMs > 0) {
+            const response = await send(connection, timeoutMs);
+            if (!isNotController(response)) return response;
+            reason = "it is not the active controller";
+          } else reason = "connection timeout";
+        } catch (error) {
+          reason = error;
+          if (connection === undefined) this.#drop(link);
+          else this.#leave(link, connection, error);
+        }
+      }
+      if (this.#closed || clock.monotonicMs() + backoffMs > Math.min(deadlineMs, leaderlessMs)) {
+        throw new NetworkError("timeout", `${name} request to the controller failed: ${messageOf(reason)}`);
+      }
+      this.#options.logger.debug("retrying a request to the controller", {
+        api: name,
+        reason: messageOf(reason),
+      });
+      if (!this.#hasMoved(link)) await this.#pause(backoffMs);
+    }
+  }
+
+  close(): void {
+    this.#closed = true;
+    for (const link of this.#links()) this.#drop(link);
+    for (const wake of [...this.#pauses]) wake();
+  }
+
+  /** The active controller has changed: callers that wait for the old one ask the new one. */
+  #onChange(): void {
+    if (this.#closed) return;
+    const address = this.#options.controllerAddress();
+    if (address !== null) {
+      for (const link of this.#links()) if (!isSameAddress(address, link.address)) this.#drop(link);
+      for (const wake of [...this.#pauses]) wake();
+    }
+    for (const listener of [...this.#listeners]) listener();
+  }
+
+  #links(): readonly Link[] {
+    return this.#link === undefined ? [...this.#left.keys()] : [...this.#left.keys(), this.#link];
+  }
+
+  /** Whether the active controller has changed since the request was sent. */
+  #hasMoved(link: Link | null): boolean {
+    const address = this.#options.controllerAddress();
+    return address !== null && (link === null || !isSameAddress(address, link.address));
+  }
+
+  /** Sleeps for `durationMs`, or until the controller changes. */
+  #pause(durationMs: number): Promise<void> {
+    if (this.#closed) return Promise.resolve();
+    return new Promise((resolve) => {
+      const wake = () => {
+        timer.cancel();
+        this.#pauses.delete(wake);
+        resolve();
+      };
+      const timer = this.#options.timers.after(durationMs, wake);
+      this.#pauses.add(wake);
+    });
+  }
+
+  #connect(): Link | null {
+    const address = this.#closed ? null : this.#options.controllerAddress();
+    if (address === null) return null;
+    if (this.#link !== undefined && !isSameAddress(address, this.#link.address)) this.#drop(this.#link);
+    return this.#link ??= this.#open(address);
+  }
+
+  #open(address: Address): Link {
+    const requestTimeoutMs = Math.min(this.#options.requestTimeoutMs, CONNECT_TIMEOUT_MS);
+    const opening = ClientConnection.open(address, {
+      ...this.#options,
+      ...{ requestTimeoutMs, timesOutAlone: true },
+    });
+    let giveUp: Link["giveUp"] = () => {};
+    const connection = new Promise<ClientConnection>((resolve, reject) => {
+      giveUp = reject;
+      opening.then(resolve, reject);
+    });
+    // A waiting caller gets the error. This avoids an unhandled rejection when nobody waits.
+    connection.catch(() => {});
+    return {
+      address,
+      connection,
+      giveUp: (reason) => {
+        giveUp(reason);
+        opening.then((open) => open.close(reason), () => {});
+      },
+    };
+  }
+
+  /**
+   * Retires a connection, so that the next request opens a new one. Requests in progress are not retried, because the
+   * controller may be executing them.
+   */
+  #leave(link: Link, connection: ClientConnection, reason: unknown): void {
+    if (this.#link === link) this.#link = undefined;
+    connection.retire(reason);
+    this.#left.set(link, connection);
+    for (const [one, { closed }] of this.#left) if (closed) this.#left.delete(one);
+  }
+
+  #drop(link: Link): void {
+    if (this.#link === link) this.#link = undefined;
+    this.#left.delete(link);
+    link.giveUp(new NetworkError("closed", "switching to another controller"));
+  }
+}
+
+/** NOT_CONTROLLER is either at the top of a response or in every one of its results. */
+function isNotController(response: unknown): boolean {
+  const fields = Object.values(response as Record<string, unknown>);
+  if ((response as { errorCode?: number }).errorCode === ErrorCode.NOT_CONTROLLER) return true;
+  return fields.some((field) =>
+    Array.isArray(field) && field.length > 0 &&
+    field.every((one: { errorCode?: number } | null) => one?.errorCode === ErrorCode.NOT_CONTROLLER)
+  );
+}

@@ -1,0 +1,84 @@
+/**
+ * Forwards requests of clients to the controller, with the client's principal and address (KIP-590). The node's own
+ * requests are sent unchanged.
+ */
+
+import type { ClientConnection } from "../../client/connection/connection.ts";
+import { ByteReader, ByteWriter } from "../../core/bytes/bytes.ts";
+import { codecOf, isFlexible } from "../../protocol/codec.ts";
+import { ErrorCode, errorInfo } from "../../protocol/error_codes.ts";
+import { requestHeader } from "../../protocol/header.ts";
+import { envelope } from "../../protocol/messages/58_envelope.ts";
+import { refusalOf } from "../../protocol/refusals.ts";
+import type { Api, Decoded, Encodable } from "../../protocol/schema.ts";
+import { NODE } from "../../security/principal.ts";
+import { describeClient } from "../../server/access/forwarded_client.ts";
+import type { RequestContext } from "../../server/handlers.ts";
+import type { BrokerContext } from "../context.ts";
+
+/** Longer than an election, but short enough that a client learns within seconds that the quorum is down. */
+const LEADERLESS_MS = 5_000;
+
+/** A request and its sender. */
+export interface Forwarded<A extends Api> {
+  readonly request: Decoded<A["request"]>;
+  readonly context: RequestContext;
+}
+
+/** Resolves with the controller's answer. Rejects with `NetworkError` when none came in time. */
+export function forwardToController<A extends Api>(
+  { channel, access }: BrokerContext,
+  api: A,
+  { request, context }: Forwarded<A>,
+): Promise<Decoded<A["response"]>> {
+  // A decoded message is always encodable, but the compiler cannot prove that for a generic A.
+  const body = request as Encodable<A["request"]>;
+  const version = context.apiVersion;
+  if (context.connection.principal === NODE) {
+    return channel.send(api, body, { version, leaderTimeoutMs: LEADERLESS_MS });
+  }
+  return channel.ask(api.name, async (connection, timeoutMs) => {
+    if (connection.versionsOf(envelope) === undefined && !access.isRestricted) {
+      // During an upgrade the controller may be an older one, which does not check permissions.
+      return await connection.send(api, body, { version, timeoutMs });
+    }
+    return await sendEnvelope(connection, api, { body, context, timeoutMs });
+  }, { leaderTimeoutMs: LEADERLESS_MS });
+}
+
+async function sendEnvelope<A extends Api>(
+  connection: ClientConnection,
+  api: A,
+  { body, context, timeoutMs }: {
+    readonly body: Encodable<A["request"]>;
+    readonly context: RequestContext;
+    readonly timeoutMs: number;
+  },
+): Promise<Decoded<A["response"]>> {
+  const { apiVersion, correlationId, clientId } = context;
+  const writer = new ByteWriter(512);
+  codecOf(requestHeader, isFlexible(api.request, apiVersion) ? 2 : 1).encode(writer, {
+    requestApiKey: api.key,
+    requestApiVersion: apiVersion,
+    correlationId,
+    clientId,
+  });
+  codecOf(api.request, apiVersion).encode(writer, body as never);
+  const { errorCode, responseData } = await connection.send(envelope, {
+    requestData: writer.written,
+    ...describeClient(context.connection),
+  }, { timeoutMs });
+  // The channel then retries with another controller.
+  if (errorCode === ErrorCode.NOT_CONTROLLER) return { errorCode } as unknown as Decoded<A["response"]>;
+  if (responseData === null) {
+    const reason = `The controller rejects forwarded requests from this broker: ${
+      errorInfo(errorCode).name
+    }.`;
+    const error = { errorCode: ErrorCode.UNKNOWN_SERVER_ERROR, errorMessage: reason };
+    return refusalOf(api, body as Decoded<A["request"]>, error) as Decoded<A["response"]>;
+  }
+  const reader = new ByteReader(responseData);
+  reader.readInt32();
+  if (isFlexible(api.response, apiVersion)) reader.skipTaggedFields();
+  return codecOf(api.response, apiVersion).decode(reader) as Decoded<A["response"]>;
+}

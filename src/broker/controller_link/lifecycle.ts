@@ -1,0 +1,336 @@
+/**
+ * A broker's session in the cluster (KIP-631): it registers with a new incarnation id, sends heartbeats, is unfenced
+ * once it has caught up with the metadata, and requests a controlled shutdown when it stops.
+ */
+
+import { messageOf, UsageError } from "../../core/errors.ts";
+import type { Uuid } from "../../core/ids.ts";
+import { MetadataVersion } from "../../metadata/features.ts";
+import { type EndpointImage, type MetadataImage, metadataVersionOf } from "../../metadata/image.ts";
+import { isRemoved } from "../../metadata/removed_nodes.ts";
+import type { Platform } from "../../platform/platform.ts";
+import { ErrorCode, errorInfo } from "../../protocol/error_codes.ts";
+import { brokerRegistration } from "../../protocol/messages/62_broker_registration.ts";
+import { brokerHeartbeat, type BrokerHeartbeatRequest } from "../../protocol/messages/63_broker_heartbeat.ts";
+import type { BrokerContext } from "../context.ts";
+import { type Registrant, registrationRequest } from "./registration.ts";
+
+/** The data for the registration. */
+export interface LifecycleOptions
+  extends
+    Registrant,
+    Pick<BrokerContext, "nodeId" | "channel" | "metadata" | "logger">,
+    Pick<Platform, "clock" | "timers"> {
+  readonly clusterId: string;
+  readonly logDirs: readonly Uuid[];
+  /** Whether the broker may register although its id was removed from the cluster: it is new, or was told to join. */
+  readonly joins?: boolean;
+  /** The broker epoch at the last clean shutdown; -1 after a crash, when replicas may lack acknowledged records. */
+  readonly previousEpoch: number;
+  readonly heartbeatIntervalMs: number;
+  /** How long the controller regards a silent broker as alive. */
+  readonly sessionTimeoutMs: number;
+  /** Failed log directories (KIP-858), and cordoned ones, which take no new replicas (KIP-1066). */
+  readonly directories: () => {
+    readonly offline: readonly Uuid[];
+    readonly cordoned: readonly Uuid[];
+    /** Log directories that are nearly full. */
+    readonly full: readonly Uuid[];
+    /** Log directories with a slow disk. */
+    readonly slow: readonly Uuid[];
+  };
+  /** The size and traffic of the partitions led here; only called when the controller asks. */
+  readonly loads?: () => NonNullable<BrokerHeartbeatRequest["loads"]>;
+  /** The `storeTerms` field of heartbeats. Default: null. */
+  readonly storeTerms?: (() => BrokerHeartbeatRequest["storeTerms"]) | undefined;
+  /** The broker has an epoch now. */
+  readonly onRegistered: () => void;
+  /** Called when the controller has accepted a heartbeat. */
+  readonly onHeard?: () => void;
+}
+
+/** How long a graceful stop waits for the controller to move leaders away. */
+const SHUTDOWN_TIMEOUT_MS = 5_000;
+/**
+ * How long a stopping broker tries to reach a controller. It is short, because none is left when a whole cluster stops.
+ */
+const FAREWELL_TIMEOUT_MS = 2_000;
+const RETRY_MS = 100;
+/** How long to wait for the metadata record that removes this broker. */
+const REMOVAL_NEWS_MS = 500;
+/** How often a node that was removed from the cluster tries to register again. */
+const REREGISTER_INTERVAL_MS = 1_000;
+/** The heartbeat interval while a broker waits to be unfenced, or to stop. */
+const FAST_HEARTBEAT_MS = 20;
+
+/** Another live broker with the same id counts as a duplicate after this many session timeouts. */
+const DUPLICATE_ID_TIMEOUTS = 1.2;
+
+function idIsTaken(id: number): UsageError {
+  return new UsageError(
+    `node.id: ${id} is in use by another running broker; give this node another id, or stop the other ` +
+      "broker first",
+  );
+}
+
+export class BrokerLifecycle {
+  readonly #options: LifecycleOptions;
+  #epoch = -1;
+  #stopping = false;
+  #stopped = false;
+  #leave: (() => void) | undefined;
+  #unfenced: (() => void) | undefined;
+  /** The metadata offset in the last heartbeat. */
+  #told: MetadataImage;
+  /** Ends the pause between two heartbeats. */
+  #wake: (() => void) | undefined;
+  /** The cordoned directories in the last heartbeat. */
+  #toldCordoned = "";
+  /** The nearly full directories in the last heartbeat. */
+  #toldFull = "";
+  /** The send time of the last heartbeat that was answered as unfenced, on the monotonic clock. */
+  #unfencedMs = -Infinity;
+  /** Whether an operator removed this node from the cluster while it was running. */
+  #isKeptOut = false;
+  /** Whether the controller asks for the loads of partitions. */
+  #mustTellLoads = false;
+  /** The last logged problem. */
+  #trouble: string | null = null;
+  /** The current endpoints of this broker. */
+  #endpoints: readonly EndpointImage[];
+  /** Whether the endpoints have changed since the last registration. */
+  #hasMoved = false;
+
+  constructor(options: LifecycleOptions) {
+    this.#options = options;
+    this.#told = options.metadata.image;
+    this.#endpoints = options.endpoints;
+  }
+
+  /** The broker's epoch, given by its registration; -1 before. */
+  get epoch(): number {
+    return this.#epoch;
+  }
+
+  /**
+   * True while the controller session is certainly valid. Otherwise this broker's partitions may already have other
+   * leaders.
+   */
+  get isInTouch(): boolean {
+    return this.#options.clock.monotonicMs() - this.#unfencedMs < this.#options.sessionTimeoutMs;
+  }
+
+  /**
+   * Registers, and resolves when the controller has unfenced this broker; heartbeats continue until {@link stop}.
+   * Throws `UsageError` when another live broker has the id.
+   */
+  async start(): Promise<void> {
+    await this.#register();
+    const unfenced = new Promise<void>((resolve) => this.#unfenced = resolve);
+    // A new controller has received no heartbeats yet, so send one at once.
+    const unwatch = this.#options.channel.onChange(() => this.#wake?.());
+    void this.#beat().finally(unwatch);
+    await unfenced;
+  }
+
+  /** Sends a heartbeat at once. */
+  tell(): void {
+    this.#wake?.();
+  }
+
+  /** Registers again with other endpoints, as the same incarnation. */
+  move(endpoints: readonly EndpointImage[]): void {
+    this.#endpoints = endpoints;
+    this.#hasMoved = true;
+    this.#wake?.();
+  }
+
+  /** Requests a controlled shutdown. Heartbeats stop once the controller has moved the leaders, or on timeout. */
+  async stop(): Promise<void> {
+    if (this.#epoch < 0 || this.#stopping) return;
+    this.#stopping = true;
+    const left = new Promise<void>((resolve) => this.#leave = resolve);
+    const timer = this.#options.timers.after(SHUTDOWN_TIMEOUT_MS, () => this.#leave?.());
+    this.#wake?.();
+    await left;
+    timer.cancel();
+    this.#stopped = true;
+    this.#wake?.();
+  }
+
+  async #register(): Promise<void> {
+    const { channel, timers, nodeId, clusterId, logDirs, previousEpoch, joins = false } = this.#options;
+    // Count only the time between responses: while the controller hangs, the session of this broker's previous process
+    // does not expire either.
+    let rivalMs = 0;
+    while (!this.#stopped) {
+      let isTaken = false;
+      this.#hasMoved = false;
+      const registrant = { ...this.#options, endpoints: this.#endpoints };
+      try {
+        const previousBrokerEpoch = this.#epoch >= 0 ? this.#epoch : previousEpoch;
+        const response = await channel.send(
+          brokerRegistration,
+          registrationRequest(registrant, {
+            brokerId: nodeId,
+            clusterId,
+            logDirs,
+            previousBrokerEpoch,
+            // Only the first registration joins; a later removal applies to this process.
+            joins: this.#epoch < 0 && joins,
+          }),
+        );
+        if (response.errorCode === ErrorCode.NONE) {
+          this.#epoch = response.brokerEpoch;
+          this.#trouble = null;
+          this.#options.onRegistered();
+          return;
+        }
+        if (response.errorCode === ErrorCode.BROKER_ID_NOT_REGISTERED) {
+          // The node's log explains what an operator can do.
+          await timers.sleep(REREGISTER_INTERVAL_MS);
+          continue;
+        }
+        isTaken = response.errorCode === ErrorCode.DUPLICATE_BROKER_REGISTRATION;
+        this.#complain(
+          "the controller rejected the registration of this broker",
+          errorInfo(response.errorCode).name,
+        );
+      } catch (error) {
+        this.#complain("could not register with the controller", messageOf(error));
+      }
+      if (isTaken && rivalMs > this.#options.sessionTimeoutMs * DUPLICATE_ID_TIMEOUTS) {
+        throw idIsTaken(nodeId);
+      }
+      await timers.sleep(RETRY_MS);
+      rivalMs = isTaken ? rivalMs + RETRY_MS : 0;
+    }
+  }
+
+  async #beat(): Promise<void> {
+    while (!this.#stopped) {
+      if ((this.#hasMoved || this.#lacksDirectories) && !this.#stopping) await this.#register();
+      const waitMs = await this.#heartbeat();
+      if (!this.#stopped) await this.#pause(waitMs);
+    }
+  }
+
+  /** Whether an upgrade has enabled log directories in the metadata, and this broker has not registered its own yet. */
+  get #lacksDirectories(): boolean {
+    const { metadata: { image }, nodeId } = this.#options;
+    const known = image.brokers.get(nodeId);
+    return known?.epoch === this.#epoch && known.logDirs.length === 0 &&
+      metadataVersionOf(image) >= MetadataVersion.V3_7_IV2;
+  }
+
+  /** Sleeps until the next heartbeat, or until one is needed earlier. */
+  async #pause(waitMs: number): Promise<void> {
+    const { metadata, directories } = this.#options;
+    if (directories().full.join() !== this.#toldFull || this.#hasMoved && !this.#stopping) return;
+    const woken = new Promise<void>((resolve) => this.#wake = resolve);
+    const timer = this.#options.timers.after(waitMs, () => this.#wake?.());
+    // Changes that arrived during the last heartbeat must be reported, too.
+    const told = this.#told;
+    void metadata.waitFor((image) => this.#isNews(told, image), waitMs).then((hasNews) => {
+      if (hasNews) this.#wake?.();
+    });
+    await woken;
+    timer.cancel();
+    this.#wake = undefined;
+  }
+
+  /**
+   * Whether the controller is waiting for this broker to report `image`. A fenced broker must catch up to be unfenced,
+   * and a stopping broker waits until all others know that it no longer leads any partition (KIP-631).
+   */
+  #isNews(before: MetadataImage, image: MetadataImage): boolean {
+    if (before.offset < this.#epoch && image.offset >= this.#epoch) return true;
+    // A cordoned directory must not get replicas from now on.
+    if (this.#options.directories().cordoned.join() !== this.#toldCordoned) return true;
+    if (before.brokers === image.brokers) return false;
+    for (const broker of image.brokers.values()) {
+      const old = before.brokers.get(broker.id);
+      if (broker.inControlledShutdown && old?.inControlledShutdown !== true) return true;
+      if (broker.id === this.#options.nodeId && broker.fenced && old?.fenced === false) return true;
+    }
+    return false;
+  }
+
+  /** Sends one heartbeat; resolves with the delay until the next one. */
+  async #heartbeat(): Promise<number> {
+    const { channel, nodeId, metadata, heartbeatIntervalMs } = this.#options;
+    const isFarewell = this.#stopping;
+    const { offline, cordoned, full, slow } = this.#options.directories();
+    // Without a working directory it cannot lead, so its metadata do not matter.
+    const isUseless = offline.length > 0 && offline.length === this.#options.logDirs.length;
+    this.#toldCordoned = cordoned.join();
+    this.#toldFull = full.join();
+    this.#told = metadata.image;
+    const sentMs = this.#options.clock.monotonicMs();
+    try {
+      const response = await channel.send(brokerHeartbeat, {
+        brokerId: nodeId,
+        brokerEpoch: this.#epoch,
+        currentMetadataOffset: metadata.image.offset,
+        wantFence: isUseless,
+        wantShutDown: isFarewell,
+        offlineLogDirs: isUseless ? [] : offline,
+        cordonedLogDirs: cordoned,
+        fullLogDirs: full,
+        slowLogDirs: slow,
+        loads: this.#mustTellLoads ? this.#options.loads?.() ?? [] : null,
+        storeTerms: this.#options.storeTerms?.() ?? null,
+      }, { timeoutMs: isFarewell ? FAREWELL_TIMEOUT_MS : Math.max(heartbeatIntervalMs * 2, 1_000) });
+      if (response.errorCode === ErrorCode.STALE_BROKER_EPOCH && !isFarewell) {
+        if (await this.#wasRemoved() && !this.#mayReturn()) {
+          this.#complain("this broker is no longer part of the cluster", "it was removed; it can be stopped");
+          return heartbeatIntervalMs;
+        }
+        await this.#register();
+        return 0;
+      }
+      if (response.errorCode !== ErrorCode.NONE) {
+        this.#complain("the controller rejected a heartbeat", errorInfo(response.errorCode).name);
+        if (isFarewell) this.#leave?.();
+        return RETRY_MS;
+      }
+      this.#trouble = null;
+      this.#mustTellLoads = response.tellLoads;
+      this.#options.onHeard?.();
+      this.#unfencedMs = response.isFenced ? -Infinity : sentMs;
+      if (!response.isFenced) this.#unfenced?.();
+      if (response.shouldShutDown) this.#leave?.();
+      const isAwaited = response.isFenced || response.tellLoads || this.#stopping;
+      return isAwaited ? FAST_HEARTBEAT_MS : heartbeatIntervalMs;
+    } catch (error) {
+      this.#complain("no response to a heartbeat", messageOf(error));
+      if (isFarewell) this.#leave?.();
+      return RETRY_MS;
+    }
+  }
+
+  /**
+   * Whether this broker was unregistered while it runs (KIP-631). It must not register again by itself; after a
+   * restart it may. The metadata may show this a little later than the heartbeat.
+   */
+  #wasRemoved(): Promise<boolean> {
+    const { metadata, nodeId } = this.#options;
+    const epoch = this.#epoch;
+    return metadata.waitFor((image) => image.offset >= epoch && !image.brokers.has(nodeId), REMOVAL_NEWS_MS);
+  }
+
+  /** Whether the operator who removed this node has admitted it again. */
+  #mayReturn(): boolean {
+    const wasKeptOut = this.#isKeptOut;
+    this.#isKeptOut = isRemoved(this.#options.metadata.image, this.#options.nodeId);
+    return wasKeptOut && !this.#isKeptOut;
+  }
+
+  /** Logs a problem once, not at every attempt. */
+  #complain(what: string, reason: string): void {
+    const trouble = `${what}: ${reason}`;
+    if (trouble === this.#trouble) return;
+    this.#trouble = trouble;
+    this.#options.logger.warn(what, { reason });
+  }
+}

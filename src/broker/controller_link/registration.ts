@@ -1,0 +1,50 @@
+/** How a broker registers with the controller (KIP-631). */
+
+import type { Uuid } from "../../core/ids.ts";
+import type { EndpointImage } from "../../metadata/image.ts";
+import type { BrokerRegistrationRequest } from "../../protocol/messages/62_broker_registration.ts";
+import type { SupportedFeature } from "../../server/shared_apis/api_versions.ts";
+
+/** The parts of a registration that do not depend on the broker's id. */
+export interface Registrant {
+  readonly incarnationId: Uuid;
+  readonly rack: string | null;
+  readonly endpoints: readonly EndpointImage[];
+  readonly features: readonly SupportedFeature[];
+  /** Identifies the current boot of the machine; undefined when that is unknown. */
+  readonly machine?: string | undefined;
+}
+
+/** The parts that come from the cluster and the data directory. */
+export interface RegisteredAs {
+  readonly brokerId: number;
+  readonly clusterId: string;
+  readonly logDirs: readonly Uuid[];
+  /** The broker epoch at the last clean shutdown; -1 after a crash, when replicas may lack acknowledged records. */
+  readonly previousBrokerEpoch: number;
+  /** Whether the broker may register although its id was removed from the cluster: it is new, or was told to join. */
+  readonly joins: boolean;
+}
+
+export function registrationRequest(
+  { incarnationId, rack, endpoints, features, machine = "" }: Registrant,
+  { brokerId, clusterId, logDirs, previousBrokerEpoch, joins }: RegisteredAs,
+): BrokerRegistrationRequest {
+  return {
+    brokerId,
+    clusterId,
+    incarnationId,
+    listeners: endpoints.map((one) => ({ ...one })),
+    features: features.map(({ name, minVersion, maxVersion }) => ({
+      name,
+      minSupportedVersion: minVersion,
+      maxSupportedVersion: maxVersion,
+    })),
+    rack,
+    isMigratingZkBroker: false,
+    logDirs: [...logDirs],
+    previousBrokerEpoch,
+    machine,
+    joins,
+  };
+}

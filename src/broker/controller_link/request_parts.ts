@@ -1,0 +1,116 @@
+/**
+ * Splits large requests to the controller: each part is one batch of the metadata log, which every node applies in
+ * one turn. Related items stay in one part; the answers are combined again.
+ */
+
+import { collisionKey } from "../../core/topic_names.ts";
+import { createTopics, type CreateTopicsRequest } from "../../protocol/messages/19_create_topics.ts";
+import { deleteTopics, type DeleteTopicsRequest } from "../../protocol/messages/20_delete_topics.ts";
+import {
+  createPartitions,
+  type CreatePartitionsRequest,
+} from "../../protocol/messages/37_create_partitions.ts";
+import type { Api, Decoded } from "../../protocol/schema.ts";
+
+/** The number of topics in one part. */
+const TOPICS_PER_PART = 64;
+/**
+ * The most partitions that the controller creates in one request; a larger request must stay whole, because the
+ * controller refuses it.
+ */
+const MAX_PARTITIONS = 10_000;
+
+/** The data for splitting requests. */
+export interface Cutting {
+  /** The partitions of a topic when the request does not specify them. */
+  readonly defaultPartitions: number;
+  /** The name of a topic that is named by its id. */
+  readonly nameOf: (topicId: string) => string | undefined;
+}
+
+/**
+ * Splits off the topics beyond the controller's limit: returns the request without them and a request with only them,
+ * or null if there are none. The controller would reject them anyway, and they would delay other requests.
+ */
+export function withinReach<R>(api: Api, request: R): readonly [within: R, beyond: R | null] {
+  if (api.key !== createTopics.key) return [request, null];
+  const { topics } = request as CreateTopicsRequest;
+  if (topics.length <= MAX_PARTITIONS) return [request, null];
+  const names = new Set<string>();
+  for (const { name } of topics) if (names.size < MAX_PARTITIONS) names.add(name);
+  const [within, beyond] = [true, false].map((isWithin) => ({
+    ...request,
+    topics: topics.filter(({ name }) => names.has(name) === isWithin),
+  }));
+  return [within!, beyond!.topics.length === 0 ? null : beyond!];
+}
+
+/** The parts of a request, or the request alone. */
+export function partsOf<A extends Api>(
+  api: A,
+  request: Decoded<A["request"]>,
+  cutting: Cutting,
+): readonly Decoded<A["request"]>[] {
+  return cut(api, request, cutting) as readonly Decoded<A["request"]>[] | null ?? [request];
+}
+
+function cut(api: Api, request: unknown, { defaultPartitions, nameOf }: Cutting): readonly unknown[] | null {
+  switch (api.key) {
+    case createTopics.key: {
+      const whole = request as CreateTopicsRequest;
+      if (whole.topics.length <= TOPICS_PER_PART) return null;
+      let partitions = 0;
+      for (const { numPartitions, assignments } of whole.topics) {
+        partitions += assignments.length || (numPartitions < 0 ? defaultPartitions : numPartitions);
+      }
+      if (partitions > MAX_PARTITIONS) return null;
+      return groups(whole.topics, ({ name }) => collisionKey(name)).map((topics) => ({ ...whole, topics }));
+    }
+    case createPartitions.key: {
+      const whole = request as CreatePartitionsRequest;
+      if (whole.topics.length <= TOPICS_PER_PART) return null;
+      return groups(whole.topics, ({ name }) => name).map((topics) => ({ ...whole, topics }));
+    }
+    case deleteTopics.key: {
+      const whole = request as DeleteTopicsRequest;
+      if (whole.topics.length + whole.topicNames.length <= TOPICS_PER_PART) return null;
+      const byName = groups(whole.topicNames, (name) => name);
+      const both = groups(whole.topics, ({ name, topicId }) => name ?? nameOf(topicId) ?? topicId);
+      return [
+        ...byName.map((topicNames) => ({ ...whole, topicNames, topics: [] })),
+        ...both.map((topics) => ({ ...whole, topicNames: [], topics })),
+      ];
+    }
+    default:
+      return null;
+  }
+}
+
+/**
+ * Splits items into groups of limited size. Items with the same key stay together, because their results depend on each
+ * other.
+ */
+function groups<T>(items: readonly T[], keyOf: (item: T) => string): T[][] {
+  const all: T[][] = [];
+  for (const same of Map.groupBy(items, keyOf).values()) {
+    const last = all.at(-1);
+    if (last === undefined || last.length >= TOPICS_PER_PART) all.push(same);
+    else last.push(...same);
+  }
+  return all;
+}
+
+/** Merges the responses to all parts: concatenates lists and takes the maximum of numbers. */
+export function joined<T extends object>(answers: readonly T[]): T {
+  if (answers.length === 1) return answers[0]!;
+  const whole: Record<string, unknown> = {};
+  for (const answer of answers) {
+    for (const [name, value] of Object.entries(answer)) {
+      const before = whole[name];
+      if (before === undefined) whole[name] = Array.isArray(value) ? [...value] : value;
+      else if (Array.isArray(before)) { for (const one of value) before.push(one); }
+      else if (typeof before === "number") whole[name] = Math.max(before, value);
+    }
+  }
+  return whole as T;
+}

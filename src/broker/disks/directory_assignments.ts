@@ -1,0 +1,146 @@
+/**
+ * Reports the log directory of each replica to the controller when the metadata has a different one
+ * (AssignReplicasToDirs, KIP-858). This happens because a broker with several directories chooses one itself, and
+ * because a replaced disk has a new directory id. Only a replica in a working directory may lead.
+ */
+
+import { messageOf } from "../../core/errors.ts";
+import type { Uuid } from "../../core/ids.ts";
+import type { MetadataChange } from "../../metadata/change.ts";
+import type { MetadataImage, TopicImage } from "../../metadata/image.ts";
+import type { Timers } from "../../platform/platform.ts";
+import { ErrorCode, errorInfo } from "../../protocol/error_codes.ts";
+import { assignReplicasToDirs } from "../../protocol/messages/73_assign_replicas_to_dirs.ts";
+import type { BrokerContext } from "../context.ts";
+import type { Partition } from "../replica/partition.ts";
+
+export interface DirectoryAssignmentsParts extends Pick<BrokerContext, "channel" | "logger"> {
+  readonly broker: () => { readonly id: number; readonly epoch: number };
+  readonly timers: Timers;
+  readonly image: () => MetadataImage;
+  readonly find: (topic: string, index: number) => Partition | undefined;
+  /** The id of the directory that a partition's log is in. */
+  readonly directoryOf: (partition: Partition) => Uuid | undefined;
+}
+
+const RETRY_MS = 500;
+/** The same batch size as in Kafka. */
+const MAX_PER_REQUEST = 2_000;
+
+interface Assignment {
+  readonly topicId: Uuid;
+  readonly index: number;
+  readonly directory: Uuid;
+}
+
+export class DirectoryAssignments {
+  readonly #parts: DirectoryAssignmentsParts;
+  /** Partitions to check, by topic id and index. */
+  readonly #pending = new Map<string, readonly [topicId: Uuid, index: number]>();
+  #isSending = false;
+  #stopped = false;
+
+  constructor(parts: DirectoryAssignmentsParts) {
+    this.#parts = parts;
+  }
+
+  stop(): void {
+    this.#stopped = true;
+  }
+
+  /** Handles newly applied metadata. */
+  onMetadata(change: MetadataChange): void {
+    for (const { after, partitions } of change.topics.values()) {
+      if (after !== null) this.#addWrong(after, partitions);
+    }
+    // After an upgrade, the metadata may support directories for replicas that already exist.
+    if (change.features) {
+      for (const topic of this.#parts.image().topics.byId.values()) {
+        this.#addWrong(topic, topic.partitions.keys());
+      }
+    }
+    this.#sendPending();
+  }
+
+  /** Queues the partitions of a topic whose directory differs from the metadata. */
+  #addWrong(topic: TopicImage, indexes: Iterable<number>): void {
+    for (const index of indexes) if (this.#assignmentOf(topic, index) !== null) this.#add(topic.id, index);
+  }
+
+  /** Queues a partition whose directory may differ from the metadata. */
+  tell({ topicId, index }: Partition): void {
+    this.#add(topicId, index);
+    this.#sendPending();
+  }
+
+  #add(topicId: Uuid, index: number): void {
+    this.#pending.set(`${topicId}-${index}`, [topicId, index]);
+  }
+
+  #sendPending(): void {
+    if (this.#pending.size > 0 && !this.#isSending && !this.#stopped) void this.#sendAll();
+  }
+
+  /** The directory to report; null when the metadata are right or the replica is not here. */
+  #assignmentOf(topic: TopicImage | undefined, index: number): Assignment | null {
+    const partition = topic?.partitions[index];
+    const at = partition?.replicas.indexOf(this.#parts.broker().id as never) ?? -1;
+    if (topic === undefined || partition === undefined || at < 0) return null;
+    const here = this.#parts.find(topic.name, index);
+    const directory = here === undefined ? undefined : this.#parts.directoryOf(here);
+    if (directory === undefined || directory === partition.directories[at]) return null;
+    return { topicId: topic.id, index, directory };
+  }
+
+  async #sendAll(): Promise<void> {
+    this.#isSending = true;
+    // Yield first, so that all changes of one image go into one request.
+    await this.#parts.timers.yield();
+    while (this.#pending.size > 0 && !this.#stopped) {
+      const batch = this.#take();
+      if (batch.length === 0 || await this.#send(batch)) continue;
+      for (const { topicId, index } of batch) this.#add(topicId, index);
+      await this.#parts.timers.sleep(RETRY_MS);
+    }
+    this.#isSending = false;
+  }
+
+  #take(): Assignment[] {
+    const { byId } = this.#parts.image().topics;
+    const batch: Assignment[] = [];
+    for (const [key, [topicId, index]] of this.#pending) {
+      if (batch.length === MAX_PER_REQUEST) break;
+      this.#pending.delete(key);
+      const assignment = this.#assignmentOf(byId.get(topicId), index);
+      if (assignment !== null) batch.push(assignment);
+    }
+    return batch;
+  }
+
+  /** Resolves with false if the batch must be retried. */
+  async #send(batch: readonly Assignment[]): Promise<boolean> {
+    const { channel, logger, broker } = this.#parts;
+    const { id: brokerId, epoch: brokerEpoch } = broker();
+    const directories = [...Map.groupBy(batch, ({ directory }) => directory)].map(([id, inDirectory]) => ({
+      id,
+      topics: [...Map.groupBy(inDirectory, ({ topicId }) => topicId)].map(([topicId, ofTopic]) => ({
+        topicId,
+        partitions: ofTopic.map(({ index }) => ({ partitionIndex: index })),
+      })),
+    }));
+    try {
+      const { errorCode } = await channel.send(assignReplicasToDirs, { brokerId, brokerEpoch, directories });
+      if (errorCode === ErrorCode.NONE) return true;
+      logger.debug("the controller rejected the assignment of replicas to directories", {
+        reason: errorInfo(errorCode).name,
+      });
+      // Older feature levels have no directory ids.
+      return errorCode === ErrorCode.UNSUPPORTED_VERSION;
+    } catch (error) {
+      logger.debug("failed to report the directories of replicas to the controller", {
+        reason: messageOf(error),
+      });
+      return false;
+    }
+  }
+}

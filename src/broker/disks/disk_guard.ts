@@ -1,0 +1,93 @@
+/**
+ * Reserves some space on the disk of each log directory: before the disk is full, producers are refused with a
+ * retriable error. The reserve lets the broker itself continue: commits of groups, metadata, checkpoints, retention,
+ * compaction, and a restart.
+ */
+
+import type { Logger } from "../../core/logger.ts";
+import { messageOf } from "../../core/errors.ts";
+import type { Disk } from "../../platform/disk.ts";
+import { every } from "../../platform/time/every.ts";
+import type { Timer, Timers } from "../../platform/platform.ts";
+
+export interface DiskGuardParts {
+  readonly disk: Pick<Disk, "space">;
+  readonly timers: Timers;
+  readonly logger: Logger;
+  /** `log.reserved.disk.bytes`, read at each check because it can change; 0 turns the guard off. */
+  readonly reservedBytes: () => number;
+  /** A disk has become nearly full, or has room again. */
+  readonly onChange?: () => void;
+}
+
+interface Guarded {
+  readonly directory: string;
+  isFull: boolean;
+  /** How many bytes may be appended before the next check. */
+  trustedBytes: number;
+}
+
+const LOOK_INTERVAL_MS = 250;
+/** The largest fraction of a disk that is reserved, which matters for small disks. */
+const LARGEST_PART = 1 / 20;
+/** Producers may continue once the free space exceeds the reserve by this factor. */
+const RESUME_FACTOR = 1.25;
+
+export class DiskGuard {
+  readonly #parts: DiskGuardParts;
+  readonly #directories = new Map<string, Guarded>();
+  readonly #timer: Timer;
+
+  constructor(parts: DiskGuardParts, directories: readonly string[]) {
+    this.#parts = parts;
+    for (const directory of directories) {
+      const guarded = { directory, isFull: false, trustedBytes: 0 };
+      this.#directories.set(directory, guarded);
+      this.#look(guarded);
+    }
+    this.#timer = every(parts.timers, LOOK_INTERVAL_MS, () => {
+      for (const guarded of this.#directories.values()) this.#look(guarded);
+    });
+  }
+
+  /** Whether a producer may append `bytes` in a directory. */
+  admits(directory: string, bytes: number): boolean {
+    const guarded = this.#directories.get(directory);
+    if (guarded === undefined) return true;
+    if (!guarded.isFull) {
+      guarded.trustedBytes -= bytes;
+      if (guarded.trustedBytes < 0) this.#look(guarded);
+    }
+    return !guarded.isFull;
+  }
+
+  /** Whether producers are refused in a directory. */
+  isFull(directory: string): boolean {
+    return this.#directories.get(directory)?.isFull === true;
+  }
+
+  stop(): void {
+    this.#timer.cancel();
+  }
+
+  #look(guarded: Guarded): void {
+    const { disk, logger, reservedBytes } = this.#parts;
+    const { directory } = guarded;
+    try {
+      const { totalBytes, freeBytes } = disk.space(directory);
+      const reserved = Math.min(reservedBytes(), totalBytes * LARGEST_PART);
+      // Between two checks, producers may use at most half of the space above the reserve, or a quarter of the
+      // reserve.
+      guarded.trustedBytes = Math.max((freeBytes - reserved) / 2, reserved / 4);
+      const wasFull = guarded.isFull;
+      guarded.isFull = reserved > 0 && freeBytes < (wasFull ? reserved * RESUME_FACTOR : reserved);
+      if (guarded.isFull === wasFull) return;
+      this.#parts.onChange?.();
+      const fields = { directory, freeBytes, reservedBytes: Math.round(reserved) };
+      if (guarded.isFull) logger.warn("the disk is nearly full: produce requests are rejected", fields);
+      else logger.warn("the disk has free space again: produce requests are accepted", fields);
+    } catch (error) {
+      logger.warn("failed to read the disk usage", { directory, reason: messageOf(error) });
+    }
+  }
+}

@@ -1,0 +1,107 @@
+/** Moves replicas between the log directories of this broker (KIP-113). */
+
+import { ByteQuota } from "../../core/work/byte_quota.ts";
+import type { BrokerConfig } from "../../config/broker_config.ts";
+import { partitionDirectoryName } from "../../log/files/file_names.ts";
+import type { LogManager } from "../../log/log_manager.ts";
+import { futureName } from "../../log/moves/future_logs.ts";
+import { LogMover } from "../../log/moves/log_mover.ts";
+import type { PartitionLog } from "../../log/partition_log.ts";
+import type { Clock } from "../../platform/platform.ts";
+import { DiskError } from "../../platform/disk.ts";
+import { ErrorCode } from "../../protocol/error_codes.ts";
+import type { BrokerContext } from "../context.ts";
+import { isCordoned } from "../replica/log_configs.ts";
+
+export interface LogMovesParts extends Pick<BrokerContext, "config" | "logger" | "replicas" | "diskGuard"> {
+  readonly clock: Clock;
+  readonly logs: LogManager;
+}
+
+/** A copy that is not complete yet. */
+export interface FutureReplica {
+  readonly log: PartitionLog;
+  readonly directory: string;
+  /** How many records the copy is behind. */
+  readonly offsetLag: number;
+}
+
+/** A placeholder with the length of a real id, to check that the directory name fits with the topic name. */
+const ANY_ID = "0".repeat(32);
+
+export class LogMoves {
+  readonly #parts: LogMovesParts;
+  readonly #mover: LogMover;
+
+  constructor(parts: LogMovesParts) {
+    this.#parts = parts;
+    const { config, logger, clock, logs, replicas, diskGuard } = parts;
+    this.#mover = new LogMover(logs, {
+      ...moveLimits(config, clock, logs.directories.length),
+      hasRoom: (directory) => !diskGuard.isFull(directory),
+      isReady: (log) => replicas.using(log)?.isCutting === false && !log.isBusy,
+      onMoved: (log, next) => {
+        const partition = replicas.using(log)!;
+        partition.useLog(next);
+        replicas.events.onMoved(partition);
+        logger.info("moved a replica", { log: log.name, to: logs.directoryOf(next) });
+      },
+      onGivenUp: (log, reason) => logger.error("could not move a replica", { log: log.name, reason }),
+    });
+  }
+
+  /** Continues the moves that the last process did not finish. */
+  start(): void {
+    this.#mover.start();
+  }
+
+  stop(): void {
+    this.#mover.stop();
+  }
+
+  /** The copies of a partition, or of all, that are not complete yet. */
+  futures(): FutureReplica[] {
+    const { logs } = this.#parts;
+    return logs.futures.all().map((log) => ({
+      log,
+      directory: logs.directoryOf(log),
+      offsetLag: Math.max(0, (logs.named(log.name)?.logEndOffset ?? 0) - log.logEndOffset),
+    }));
+  }
+
+  /** Starts to move a replica to a log directory; resolves with the error code of the response. */
+  async move(topic: string, index: number, path: string): Promise<number> {
+    const { logs, replicas, logger, config } = this.#parts;
+    const directory = logs.directories.find((one) => one.path === path);
+    const name = partitionDirectoryName(topic, index);
+    if (futureName(name, ANY_ID) === null) return ErrorCode.INVALID_TOPIC_EXCEPTION;
+    if (directory === undefined) return ErrorCode.LOG_DIR_NOT_FOUND;
+    if (logs.failedDirectories.includes(path)) return ErrorCode.KAFKA_STORAGE_ERROR;
+    if (isCordoned(config, path)) return ErrorCode.INVALID_REPLICA_ASSIGNMENT;
+    const partition = replicas.find(topic, index);
+    if (partition === undefined) {
+      if (!logs.unchecked.has(name)) logs.prefer(topic, index, directory);
+      return ErrorCode.REPLICA_NOT_AVAILABLE;
+    }
+    if (partition.log.offline !== null) return ErrorCode.KAFKA_STORAGE_ERROR;
+    try {
+      await this.#mover.move(partition.log, directory);
+      return ErrorCode.NONE;
+    } catch (error) {
+      if (!(error instanceof DiskError)) throw error;
+      logger.error("failed to start moving a replica", { log: name, to: path, reason: error.message });
+      return ErrorCode.KAFKA_STORAGE_ERROR;
+    }
+  }
+}
+
+/** The number of parallel moves, by default one for each directory, and their rate, from the current configs. */
+export function moveLimits(config: BrokerConfig, clock: Clock, directories: number) {
+  return {
+    atOnce: () => config.get("num.replica.alter.log.dirs.threads") ?? directories,
+    quota: new ByteQuota(
+      clock,
+      () => config.get("replica.alter.log.dirs.io.max.bytes.per.second") ?? Infinity,
+    ),
+  };
+}

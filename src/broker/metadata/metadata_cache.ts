@@ -1,0 +1,106 @@
+/** The newest committed metadata that this broker has applied, and the callers that wait for newer metadata. */
+
+import type { NodeId, Uuid } from "../../core/ids.ts";
+import { directoryOf, isDirectoryOnline } from "../../metadata/directories.ts";
+import {
+  emptyImage,
+  isAlive,
+  type MetadataImage,
+  type PartitionImage,
+  type TopicImage,
+} from "../../metadata/image.ts";
+import type { Address } from "../../platform/network/network.ts";
+import type { Timers } from "../../platform/platform.ts";
+
+export class MetadataCache {
+  readonly #timers: Timers;
+  #image: MetadataImage;
+  /** Each waiter checks the image, unless it is cancelled. */
+  readonly #waiters = new Set<(givesUp: boolean) => void>();
+  /** Resolves when the newest committed image is applied; null if it already is. */
+  #pending: Promise<void> | null = null;
+
+  constructor(clusterId: string, timers: Timers) {
+    this.#image = emptyImage(clusterId);
+    this.#timers = timers;
+  }
+
+  get image(): MetadataImage {
+    return this.#image;
+  }
+
+  /** Publishes the next image. Call it once the image is fully applied on this broker. */
+  publish(image: MetadataImage): void {
+    this.#image = image;
+    const waiting = [...this.#waiters];
+    for (const check of waiting) check(false);
+  }
+
+  /** Cancels all waiters, because the broker stops. */
+  close(): void {
+    for (const check of [...this.#waiters]) check(true);
+  }
+
+  /** Records that a newer image is committed, and will be applied when `pending` resolves. */
+  expect(pending: Promise<void>): void {
+    this.#pending = pending;
+    void pending.then(() => {
+      if (this.#pending === pending) this.#pending = null;
+    });
+  }
+
+  /** Whether committed metadata is not yet applied on this broker. */
+  get isBehind(): boolean {
+    return this.#pending !== null;
+  }
+
+  /** Resolves when all metadata committed before the call is applied. It does not wait for later commits. */
+  async whenCaughtUp(): Promise<void> {
+    await this.#pending;
+  }
+
+  topic(name: string): TopicImage | undefined {
+    return this.#image.topics.byName.get(name);
+  }
+
+  topicById(id: Uuid): TopicImage | undefined {
+    return this.#image.topics.byId.get(id);
+  }
+
+  /** Brokers for clients: registered and not fenced. */
+  aliveBrokers(): NodeId[] {
+    return [...this.#image.brokers.keys()].filter((id) => isAlive(this.#image, id));
+  }
+
+  /** Offline replicas: those on fenced or missing brokers, or in failed log directories (KIP-112). */
+  offlineReplicas(partition: PartitionImage): NodeId[] {
+    return partition.replicas.filter((id) => {
+      const broker = this.#image.brokers.get(id);
+      return broker === undefined || broker.fenced || !isDirectoryOnline(broker, directoryOf(partition, id));
+    });
+  }
+
+  /** Where a broker listens under a listener's name. */
+  endpoint(id: NodeId, listener: string): Address | null {
+    const endpoints = this.#image.brokers.get(id)?.endpoints ?? [];
+    return endpoints.find((one) => one.name === listener) ?? endpoints[0] ?? null;
+  }
+
+  /** Resolves with true once `condition` holds for the image, with false after `timeoutMs`. */
+  waitFor(condition: (image: MetadataImage) => boolean, timeoutMs: number): Promise<boolean> {
+    if (condition(this.#image)) return Promise.resolve(true);
+    return new Promise((resolve) => {
+      const check = (givesUp: boolean) => {
+        if (givesUp) settle(false);
+        else if (condition(this.#image)) settle(true);
+      };
+      const timer = this.#timers.after(timeoutMs, () => settle(false));
+      const settle = (met: boolean) => {
+        this.#waiters.delete(check);
+        timer.cancel();
+        resolve(met);
+      };
+      this.#waiters.add(check);
+    });
+  }
+}

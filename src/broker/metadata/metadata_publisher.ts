@@ -1,0 +1,75 @@
+/**
+ * Applies committed metadata to a broker, one image after the other: logs are opened and roles taken before an image
+ * is published.
+ */
+
+import { runSteps } from "../../core/work/runner.ts";
+import type { MetadataChange } from "../../metadata/change.ts";
+import { compareImages } from "../../metadata/replay/compare_images.ts";
+import type { MetadataImage } from "../../metadata/image.ts";
+import { replicaPlaces } from "../../metadata/machines.ts";
+import type { BrokerContext } from "../context.ts";
+import { applyBrokerConfigs } from "../handlers/32_describe_configs.ts";
+
+export interface PublisherOptions {
+  readonly context: Pick<BrokerContext, "nodeId" | "platform" | "config" | "metadata" | "replicas">;
+  /** The epoch that the controller gave this broker; -1 before it is registered. */
+  readonly epoch: () => number;
+  /** The image has been applied, so it may be published. */
+  readonly onInForce: (image: MetadataImage, change: MetadataChange) => void;
+}
+
+export class MetadataPublisher {
+  readonly #options: PublisherOptions;
+  /** Settles when the last queued image is applied; null when no image is queued. */
+  #applying: Promise<void> | null = null;
+  /** The newest image while this broker catches up with its registration; null once it has. */
+  #behind: MetadataImage | null;
+
+  constructor(options: PublisherOptions) {
+    this.#options = options;
+    this.#behind = options.context.metadata.image;
+  }
+
+  onImage(image: MetadataImage, change: MetadataChange): void {
+    if (this.#behind === null) return this.#apply(image, change);
+    this.#behind = image;
+    this.catchUp();
+  }
+
+  /**
+   * Applies the newest image once it contains this broker's registration. Earlier images are history, and applying
+   * them would do harm: when a topic was deleted and created again, the replay first shows the deleted one, but the
+   * new one's log is already here.
+   */
+  catchUp(): void {
+    const { epoch, context: { metadata } } = this.#options;
+    const image = this.#behind;
+    if (image === null || epoch() < 0 || image.offset < epoch()) return;
+    this.#behind = null;
+    this.#apply(image, compareImages(metadata.image, image));
+  }
+
+  /** Applies images in order: synchronously if that fits into one event loop turn, otherwise in steps. */
+  #apply(image: MetadataImage, change: MetadataChange): void {
+    const { context: { metadata, platform, replicas }, onInForce } = this.#options;
+    const begin = () => runSteps(this.#begin(image, change), { loop: platform, what: "metadata" });
+    const begun = this.#applying === null ? begin() : this.#applying.then(begin);
+    if (!(begun instanceof Promise)) return onInForce(image, change);
+    const applied = begun.then(() => {
+      if (!replicas.isClosed) onInForce(image, change);
+      if (this.#applying === applied) this.#applying = null;
+    });
+    this.#applying = applied;
+    metadata.expect(applied);
+  }
+
+  /** Opens logs and takes roles, one partition a step. */
+  #begin(image: MetadataImage, change: MetadataChange): Generator<void> {
+    const { context } = this.#options;
+    if (change.configs.length > 0) applyBrokerConfigs(context, image);
+    const places = replicaPlaces([...image.brokers.values()], context.config.values);
+    context.config.setAlone(places <= 1 && image.controllers.size <= 1);
+    return context.replicas.apply(image, change);
+  }
+}

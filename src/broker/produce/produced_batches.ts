@@ -1,0 +1,185 @@
+/** Appends a producer's records to one partition, and returns the result. */
+
+import { type Steps, waitFor } from "../../core/work/steps.ts";
+import type { AppendRefused, AppendResult } from "../../log/append/append_result.ts";
+import { within } from "../../platform/time/within.ts";
+import { ErrorCode } from "../../protocol/error_codes.ts";
+import type { ProduceRequest, ProduceResponse } from "../../protocol/messages/00_produce.ts";
+import { TopicRight } from "../../security/acl/rights.ts";
+import type { RequestContext } from "../../server/handlers.ts";
+import { appendErrorCode } from "./append_errors.ts";
+import type { BrokerContext } from "../context.ts";
+import type { LongBatches } from "./long_batches.ts";
+import type { Partition } from "../replica/partition.ts";
+import { ACKS_ALL, type Offer, prepare, type Prepared, type Verdict } from "./admission.ts";
+import type { Admissions } from "../transactions/produce_gate.ts";
+
+export type PartitionData = ProduceRequest["topicData"][number]["partitionData"][number];
+type PartitionResponse = ProduceResponse["responses"][number]["partitionResponses"][number];
+/** A result that may still change. */
+export type PartitionResult = { -readonly [K in keyof PartitionResponse]: PartitionResponse[K] };
+
+/** A produce request in progress. */
+export interface Attempt {
+  readonly request: ProduceRequest;
+  readonly context: RequestContext;
+  /** Promises that some of the results depend on. */
+  readonly waits: Promise<void>[];
+  /** The coordinator's results for the partitions of a transaction. */
+  readonly admissions: Admissions | undefined;
+  readonly longBatches: LongBatches;
+}
+
+const NO_RECORDS = new Uint8Array(0);
+
+/**
+ * Appends a batch and returns the result. A batch that takes long to decompress is prepared first, in steps, while
+ * other requests are served. `topic` is undefined when the request has an unknown topic id.
+ */
+export function appendBatch(
+  broker: BrokerContext,
+  topic: string | undefined,
+  data: PartitionData,
+  attempt: Attempt,
+): PartitionResult | Steps<PartitionResult> {
+  const answer = tryAppend(broker, topic, data, { attempt });
+  if (answer instanceof Promise) return appendPrepared(broker, topic, data, { attempt, preparing: answer });
+  if (answer.errorCode !== ErrorCode.NONE) countRefusal(broker, topic, data.index);
+  return answer;
+}
+
+function* appendPrepared(
+  broker: BrokerContext,
+  topic: string | undefined,
+  data: PartitionData,
+  { attempt, preparing }: { readonly attempt: Attempt; readonly preparing: Promise<Prepared> },
+): Steps<PartitionResult> {
+  let answer: PartitionResult | Promise<Prepared> = preparing;
+  while (answer instanceof Promise) {
+    answer = tryAppend(broker, topic, data, { attempt, prepared: yield* waitFor(answer) });
+  }
+  if (answer.errorCode !== ErrorCode.NONE) countRefusal(broker, topic, data.index);
+  return answer;
+}
+
+function countRefusal({ replicas }: BrokerContext, name: string | undefined, index: number): void {
+  const partition = name === undefined ? undefined : replicas.find(name, index);
+  replicas.counters.onRefusedAppend(partition?.traffic);
+}
+
+/** The result; a promise when the batch must be prepared first. */
+function tryAppend(
+  broker: BrokerContext,
+  name: string | undefined,
+  data: PartitionData,
+  { attempt, prepared }: { readonly attempt: Attempt; readonly prepared?: Prepared },
+): PartitionResult | Promise<Prepared> {
+  if (name === undefined) return refuse(data.index, ErrorCode.UNKNOWN_TOPIC_ID);
+  const { acks } = attempt.request;
+  if (!broker.access.allows(attempt.context, TopicRight.WRITE, name)) {
+    return refuse(data.index, ErrorCode.TOPIC_AUTHORIZATION_FAILED);
+  }
+  if (acks < -1 || acks > 1) return refuse(data.index, ErrorCode.INVALID_REQUIRED_ACKS);
+  const partition = broker.replicas.leaderOf(name, data.index);
+  if (typeof partition === "number") return refuse(data.index, partition);
+  const records = data.records ?? NO_RECORDS;
+  const offer: Offer = { broker, attempt, partition, data, records, checked: undefined, guard: null };
+  const verdict = admit(offer, prepared);
+  if (verdict instanceof Promise) return verdict;
+  if (verdict !== null && "errorCode" in verdict) {
+    return refuse(data.index, verdict.errorCode, verdict.message);
+  }
+  const result = verdict ?? partition.append(offer.records, { guard: offer.guard, checked: offer.checked });
+  if (result.error === "needs-slices") return prepare(offer);
+  if (result.error !== null) return refusalOfLog(offer, result);
+  const count = result.duplicate ? 0 : result.lastOffset - result.baseOffset + 1;
+  broker.replicas.counters.onAppend(partition.traffic, result.duplicate ? 0 : offer.records.length, count);
+  const answer = accepted(data.index, result);
+  if (acks !== 0) awaitAcks(broker, partition, { answer, endOffset: result.lastOffset + 1 }, attempt);
+  return answer;
+}
+
+/** Passes a batch through the steps of its topic; null when it may be appended. */
+function admit(offer: Offer, prepared: Prepared | undefined): Verdict {
+  const { steps, rechecks } = offer.partition.settings.admission;
+  if (prepared !== undefined) {
+    if ("error" in prepared) return prepared;
+    // The bytes of the request may be gone with the connection.
+    offer.records = prepared.records;
+    offer.checked = prepared.checked;
+  }
+  for (const step of prepared === undefined ? steps : rechecks) {
+    const verdict = step(offer);
+    if (verdict !== null) return verdict;
+  }
+  return null;
+}
+
+function refusalOfLog({ broker, partition, data }: Offer, refused: AppendRefused): PartitionResult {
+  // A new leader may still have the missing records. Producers treat this error as data loss, and librdkafka treats it
+  // as fatal.
+  const isDoubtful = refused.error === "out-of-order-sequence" && !broker.isInTouch();
+  const errorCode = isDoubtful ? ErrorCode.NOT_LEADER_OR_FOLLOWER : appendErrorCode[refused.error];
+  const refusal = { ...refuse(data.index, errorCode, refused.message), recordErrors: errorsOf(refused) };
+  // The log start offset lets a producer see whether its earlier records were deleted (KIP-360).
+  return isWhole(refused) ? { ...refusal, logStartOffset: partition.log.logStartOffset } : refusal;
+}
+
+/** Adds the wait for the acknowledgement to the request, once. */
+function awaitAcks(
+  broker: BrokerContext,
+  partition: Partition,
+  { answer, endOffset }: { answer: PartitionResult; endOffset: number },
+  { request, waits }: Attempt,
+): void {
+  if (request.acks === ACKS_ALL) {
+    const replicated = partition.replicated(endOffset);
+    if (replicated === true) return;
+    waits.push(
+      within(broker.platform.timers, request.timeoutMs, replicated).then((outcome) => {
+        const errorCode = errorOfWait(partition, outcome);
+        if (errorCode !== ErrorCode.NONE) Object.assign(answer, refuse(answer.index, errorCode));
+      }),
+    );
+  } else if (partition.acksNeedFlush) {
+    waits.push(
+      partition.flushed(endOffset).then((durable) => {
+        if (!durable) Object.assign(answer, refuse(answer.index, ErrorCode.KAFKA_STORAGE_ERROR));
+      }),
+    );
+  }
+}
+
+function errorOfWait(partition: Partition, outcome: boolean | null): number {
+  if (outcome === null) return ErrorCode.REQUEST_TIMED_OUT;
+  if (outcome === false) {
+    return partition.log.offline === null ? ErrorCode.NOT_LEADER_OR_FOLLOWER : ErrorCode.KAFKA_STORAGE_ERROR;
+  }
+  // All in-sync replicas have the batch, but there may now be fewer of them than min.insync.replicas.
+  return partition.hasEnoughInSync ? ErrorCode.NONE : ErrorCode.NOT_ENOUGH_REPLICAS_AFTER_APPEND;
+}
+
+function accepted(index: number, result: Extract<AppendResult, { error: null }>): PartitionResult {
+  return {
+    index,
+    errorCode: ErrorCode.NONE,
+    baseOffset: result.baseOffset,
+    logAppendTimeMs: result.logAppendTimeMs,
+    logStartOffset: result.logStartOffset,
+  };
+}
+
+/** Whether the log has checked the records, and not only their size and checksum. */
+function isWhole({ error }: AppendRefused): boolean {
+  return error !== "corrupt-message" && error !== "message-too-large" && error !== "record-list-too-large" &&
+    error !== "storage-error" && error !== "no-space";
+}
+
+/** Lists the invalid records that caused the whole batch to be rejected (KIP-467). */
+function errorsOf({ records = [] }: AppendRefused): PartitionResult["recordErrors"] {
+  return records.map(({ index, message }) => ({ batchIndex: index, batchIndexErrorMessage: message }));
+}
+
+function refuse(index: number, errorCode: number, errorMessage: string | null = null): PartitionResult {
+  return { index, errorCode, baseOffset: -1, logAppendTimeMs: -1, logStartOffset: -1, errorMessage };
+}

@@ -1,0 +1,46 @@
+/**
+ * Checks writes to the topic of deployed stream programs. Brokers execute its contents, so a write needs ALTER on the
+ * cluster, and the broker adds the sender to each record.
+ */
+
+import { encodeUtf8 } from "../../core/bytes/bytes.ts";
+import { DecodeError } from "../../core/errors.ts";
+import { SENT_BY } from "../../protocol/records/stream_programs.ts";
+import { BatchCursor, verifyBatch } from "../../records/batch.ts";
+import { BatchBuilder, headerOf } from "../../records/batch_builder.ts";
+import { recordsOf } from "../../records/record.ts";
+import { ClusterRight } from "../../security/acl/rights.ts";
+import { type Principal, principalText } from "../../security/principal.ts";
+import type { Access, Asker } from "../../server/access/access.ts";
+
+/**
+ * Brokers also write to the topic, to report the status of programs. A client with a delegation token may not deploy,
+ * because a program outlives the token.
+ */
+export function mayWritePrograms(access: Access, asker: Asker): boolean {
+  if (access.has(asker, ClusterRight.CLUSTER_ACTION)) return true;
+  return asker.connection.principal.isByToken !== true && access.allows(asker, ClusterRight.ALTER);
+}
+
+/**
+ * Returns the batch with a sender header, which replaces any existing one. Null unless there is exactly one valid
+ * batch, uncompressed and not transactional.
+ */
+export function signedBatch(bytes: Uint8Array | null, sender: Principal): Uint8Array | null {
+  if (bytes === null || verifyBatch(bytes, 0, { fromProducer: true }) !== null) return null;
+  const batch = new BatchCursor(bytes);
+  batch.next();
+  if (batch.nextAt < bytes.length || batch.compressionId !== 0 || batch.isTransactional) return null;
+  const builder = new BatchBuilder(headerOf(batch));
+  const sentBy = { key: SENT_BY, value: encodeUtf8(principalText(sender)) };
+  try {
+    for (const { timestamp, key, value, headers } of recordsOf(batch)) {
+      const others = headers.filter((header) => header.key !== SENT_BY);
+      builder.append({ timestamp, key, value, headers: [...others, sentBy] });
+    }
+  } catch (error) {
+    if (error instanceof DecodeError) return null;
+    throw error;
+  }
+  return builder.build();
+}

@@ -1,0 +1,116 @@
+/** Applies the `compression.type` of a topic: batches with another codec are recompressed before the append. */
+
+import type { TopicConfig } from "../../config/table.ts";
+import { DecodeError } from "../../core/errors.ts";
+import type { AppendRefused, SoundRecords } from "../../log/append/append_result.ts";
+import { NEEDS_SLICES } from "../../log/append/sent_records.ts";
+import { BATCH_HEADER_BYTES, BatchCursor, type BatchView, verifyBatch } from "../../records/batch.ts";
+import {
+  AT_ONCE_BYTES,
+  compressionId,
+  type CompressionName,
+  decompress,
+  discard,
+  isTooLarge,
+} from "../../records/compression/codec.ts";
+import { compressionOf } from "../../records/record.ts";
+import { recompressBatch, rewriteBatch } from "../../records/rewrite_batch.ts";
+
+/** The maximum compression ratio of each codec. */
+const MAX_RATIO: Readonly<Record<CompressionName, number>> = {
+  none: 1,
+  snappy: 64 / 3,
+  lz4: 255,
+  gzip: 1032,
+  zstd: Infinity,
+};
+
+const TOO_LARGE =
+  "produce: the batch exceeds max.message.bytes in the topic's codec, or max.decompressed.batch.bytes " +
+  "when decompressed";
+
+/** The settings of a recompression. */
+export interface Recompression {
+  readonly batch: BatchView;
+  readonly compression: CompressionName;
+  readonly compressionLevel?: number;
+  /** The limit for decompressed records; larger batches are refused. */
+  readonly mostBytes: number;
+}
+
+/**
+ * The recompression that `records` need; null when they have the right codec, when the topic keeps the producer's
+ * codec, or when the batch is invalid, which the log will report.
+ */
+export function recompressionOf(records: Uint8Array, config: TopicConfig): Recompression | null {
+  const type = config["compression.type"];
+  if (type === "producer") return null;
+  const compression: CompressionName = type === "uncompressed" ? "none" : type;
+  const batch = new BatchCursor(records);
+  if (!batch.next() || batch.compressionId === compressionId(compression)) return null;
+  if (batch.isMessage || verifyBatch(records, batch.at) !== null) return null;
+  const room = Math.max(1, config["max.message.bytes"] - BATCH_HEADER_BYTES);
+  const mostBytes = Math.min(
+    config["max.decompressed.batch.bytes"],
+    Math.ceil(room * MAX_RATIO[compression]),
+  );
+  const compressionLevel = levelOf(compression, config);
+  return { batch, compression, mostBytes, ...(compressionLevel === undefined ? {} : { compressionLevel }) };
+}
+
+/** A recompressed batch. */
+export interface ReadyBatch {
+  readonly records: Uint8Array;
+  /** The result of the check of its records, if there was one. */
+  readonly checked?: SoundRecords;
+}
+
+/**
+ * The batch in the topic's codec, or `records` unchanged when {@link recompressionOf} returns null. Decompression stops
+ * as soon as the batch is certain to exceed `max.message.bytes`.
+ */
+export function inTopicCodec(
+  records: Uint8Array,
+  config: TopicConfig,
+): ReadyBatch | AppendRefused {
+  const wanted = recompressionOf(records, config);
+  if (wanted === null) return { records };
+  const { batch, mostBytes } = wanted;
+  const atOnceBytes = Math.min(mostBytes, AT_ONCE_BYTES);
+  try {
+    const payload = decompress(compressionOf(batch), batch.payload, atOnceBytes);
+    try {
+      const made = isDense(batch)
+        ? recompressBatch(batch, payload, wanted)
+        : rewriteBatch(batch, payload, wanted);
+      return { records: made };
+    } finally {
+      discard(payload, batch.payload);
+    }
+  } catch (error) {
+    return atOnceBytes < mostBytes && isTooLarge(error) ? NEEDS_SLICES : refuseRecompression(error);
+  }
+}
+
+/** The producer's error when recompression failed. Throws errors that are not the batch's fault. */
+export function refuseRecompression(error: unknown): AppendRefused {
+  if (isTooLarge(error)) return { error: "message-too-large", message: TOO_LARGE };
+  if (!(error instanceof DecodeError)) throw error;
+  return { error: "invalid-record", message: "produce: the records cannot be read" };
+}
+
+/** The offsets have gaps if the record count in the header differs from the number of offsets. */
+export function isDense({ recordsCount, lastOffsetDelta }: BatchView): boolean {
+  return recordsCount > 0 && lastOffsetDelta === recordsCount - 1;
+}
+
+function levelOf(codec: CompressionName, config: TopicConfig): number | undefined {
+  switch (codec) {
+    case "gzip":
+      return config["compression.gzip.level"];
+    case "zstd":
+      return config["compression.zstd.level"];
+    default:
+      return undefined;
+  }
+}

@@ -1,0 +1,43 @@
+/** The schema rules of a topic. */
+
+import type { SubjectNameStrategy } from "../../config/table/record_schemas.ts";
+import type { TopicConfig } from "../../config/table.ts";
+import type { RecordPart } from "../../schemas/wire_format.ts";
+
+/** A part of each record (key or value) that must refer to a registered schema. */
+export interface PartRule {
+  readonly part: RecordPart;
+  readonly strategy: SubjectNameStrategy;
+}
+
+export interface SchemaRules {
+  readonly parts: readonly PartRule[];
+  /** Whether the parts are also validated against their schemas. */
+  readonly isDataChecked: boolean;
+}
+
+/** Null for a topic without schema validation. */
+export function schemaRulesOf(config: TopicConfig): SchemaRules | null {
+  const parts: PartRule[] = [];
+  if (config["confluent.key.schema.validation"] || config["redpanda.key.schema.id.validation"]) {
+    const names = [
+      config["confluent.key.subject.name.strategy"],
+      config["redpanda.key.subject.name.strategy"],
+    ];
+    parts.push({ part: "key", strategy: strategyOf(names) });
+  }
+  if (config["confluent.value.schema.validation"] || config["redpanda.value.schema.id.validation"]) {
+    const names = [
+      config["confluent.value.subject.name.strategy"],
+      config["redpanda.value.subject.name.strategy"],
+    ];
+    parts.push({ part: "value", strategy: strategyOf(names) });
+  }
+  return parts.length === 0 ? null : { parts, isDataChecked: config["schema.data.validation"] };
+}
+
+/** The value set under either config name. The default of the other name is ignored. */
+function strategyOf(names: readonly string[]): SubjectNameStrategy {
+  const chosen = names.map((name) => name.slice(name.lastIndexOf(".") + 1) as SubjectNameStrategy);
+  return chosen.find((one) => one !== "TopicNameStrategy") ?? "TopicNameStrategy";
+}

@@ -1,0 +1,34 @@
+/** The purgatory of Produce with acks=all: promises that settle when a partition's high watermark passes an offset. */
+
+import { Deque } from "../../core/collections/deque.ts";
+
+interface Waiter {
+  readonly offset: number;
+  settle(reached: boolean): void;
+}
+
+/** The waiters of one partition, in offset order, because appends and deletions happen in that order. */
+export class OffsetWaiters {
+  readonly #waiters = new Deque<Waiter>();
+
+  get size(): number {
+    return this.#waiters.size;
+  }
+
+  /** Resolves with true when `offset` is passed, with false when the partition is no longer led here. */
+  wait(offset: number): Promise<boolean> {
+    return new Promise((settle) => this.#waiters.pushLast({ offset, settle }));
+  }
+
+  /** Called when all records below `offset` are sufficiently replicated. */
+  onReached(offset: number): void {
+    while (this.#waiters.size > 0 && this.#waiters.first()!.offset <= offset) {
+      this.#waiters.takeFirst()!.settle(true);
+    }
+  }
+
+  /** Called when this broker no longer leads the partition. */
+  onLost(): void {
+    while (this.#waiters.size > 0) this.#waiters.takeFirst()!.settle(false);
+  }
+}

@@ -1,0 +1,537 @@
+/**
+ * One partition with a replica on this broker: its log, leader, replicas in sync and high watermark, up to which
+ * consumers may read and acks=all is confirmed. A leader with followers has a {@link LeaderState}; a single replica has
+ * none. A follower gets its records from the fetcher of its leader, which also truncates the log where it differs.
+ * While a log is being truncated, or its end may be missing records that other replicas have, this broker does not act
+ * as leader, even if the metadata says so.
+ */
+
+import { assert } from "../../core/assert.ts";
+import type { NodeId, Uuid } from "../../core/ids.ts";
+import type { AppendOptions, AppendResult } from "../../log/append/append_result.ts";
+import type { EpochEnd } from "../../log/files/leader_epoch_cache.ts";
+import type { PartitionLog } from "../../log/partition_log.ts";
+import type { MarkerOptions } from "../../log/producers/producer_state.ts";
+import type { PartitionImage } from "../../metadata/image.ts";
+import { ErrorCode } from "../../protocol/error_codes.ts";
+import type { PartitionTier } from "../../tier/partition_tier.ts";
+import { WaitingFetches } from "../fetch/waiting_fetches.ts";
+import { Traffic } from "../../metrics/traffic.ts";
+import { OffsetWaiters } from "./offset_waiters.ts";
+import type {
+  IsrProposal,
+  PartitionContext,
+  PartitionIdentity,
+  PartitionSettings,
+} from "./partition_context.ts";
+import type { FollowerFetch } from "../replication/follower_progress.ts";
+import { type IsrMember, type LeaderPoint, LeaderState } from "../replication/leader_state.ts";
+
+const SINGLE_REPLICA = 1;
+/**
+ * The timeout for a follower's response in the end check. A starting follower fetches before it serves requests, and
+ * Kafka and older releases never respond to repair requests.
+ */
+const AHEAD_TIMEOUT_MS = 10_000;
+const NOBODY: readonly NodeId[] = [];
+
+export class Partition {
+  readonly topic: string;
+  readonly topicId: Uuid;
+  readonly index: number;
+  #log: PartitionLog;
+  readonly traffic = new Traffic();
+  /** The partition's remote storage; null without remote storage, and on followers. */
+  tier: PartitionTier | null = null;
+  /** The fetch requests that wait for this partition. */
+  readonly fetches = new WaitingFetches();
+  #settings: PartitionSettings;
+  readonly #context: PartitionContext;
+  readonly #waiters = new OffsetWaiters();
+  /** Waits until all replicas have deleted the records. */
+  readonly #deletions = new OffsetWaiters();
+  #state: PartitionImage;
+  #isLeader = false;
+  /** Whether this broker has the only replica, so that it alone moves the high watermark. */
+  #alone = false;
+  /** The followers of this leader; null on a follower and on the only replica. */
+  #leading: LeaderState | null = null;
+  /** Resolves when the current truncation is done; null while there is none. */
+  #cutting: Promise<void> | null = null;
+  #isPaused = false;
+  #isEndCheckDue = false;
+  /**
+   * The replicas that the end check has covered since this broker was elected, including those that did not respond.
+   */
+  #comparedWith: readonly NodeId[] = NOBODY;
+  /** The last follower that was ahead of this leader, and the deadline for its response. */
+  #ahead: { readonly id: NodeId; readonly untilMs: number } | null = null;
+  #closed = false;
+
+  constructor(
+    identity: PartitionIdentity,
+    log: PartitionLog,
+    context: PartitionContext,
+    { state, settings }: { readonly state: PartitionImage; readonly settings: PartitionSettings },
+  ) {
+    this.topic = identity.topic;
+    this.topicId = identity.topicId;
+    this.index = identity.index;
+    this.#log = log;
+    this.#context = context;
+    this.#state = state;
+    this.#settings = settings;
+    const onDamaged = () => context.onDamaged(this);
+    const onOffline = () => (this.fetches.onLogChanged(), onDamaged());
+    log.listen({ onExpired: () => this.#onExpired(), onOffline, onDamaged });
+    this.#takeRole(null);
+  }
+
+  get log(): PartitionLog {
+    return this.#log;
+  }
+
+  /** Switches to the complete copy of its log in another log directory, or to the log that was opened again. */
+  useLog(copy: PartitionLog): void {
+    this.#log = copy;
+    // Requests that waited for a flush of the old log now wait for a flush of the copy.
+    if (this.acksNeedFlush && this.#isLeader) void this.flushed(copy.logEndOffset);
+  }
+
+  /** The state from the metadata log, or from the controller's response to this leader when that is newer. */
+  get state(): PartitionImage {
+    return this.#state;
+  }
+
+  /** The id of this broker. */
+  get localId(): NodeId {
+    return this.#context.nodeId;
+  }
+
+  /** Whether this broker leads it, and its log is not being truncated. */
+  get isLeader(): boolean {
+    return this.#isLeader;
+  }
+
+  get leaderEpoch(): number {
+    return this.#state.leaderEpoch;
+  }
+
+  /** The first offset that consumers can read, including remote storage. */
+  get startOffset(): number {
+    return this.tier?.startOffset ?? this.log.logStartOffset;
+  }
+
+  /**
+   * The start offset for responses to consumers. It is -1 (unknown) until the remote segments are loaded, and on
+   * followers, which know only their local log.
+   */
+  get toldStartOffset(): number {
+    const isKnown = this.tier?.isLoaded ?? (this.#isLeader || this.log.config.tier === null);
+    return isKnown || this.log.logStartOffset === 0 ? this.startOffset : -1;
+  }
+
+  /** The offset up to which every replica in sync has the log; consumers read below it. */
+  get highWatermark(): number {
+    return this.log.highWatermark;
+  }
+
+  /** The offset up to which read_committed consumers may read. */
+  get lastStableOffset(): number {
+    return this.log.lastStableOffset;
+  }
+
+  /** The log end offset at the start of this leader's epoch. A high watermark below it may be stale (KIP-207). */
+  get epochStartOffset(): number {
+    return this.#leading?.epochStartOffset ?? 0;
+  }
+
+  /** The state of this leader's followers; null on a follower and on the only replica. */
+  get leading(): LeaderState | null {
+    return this.#leading;
+  }
+
+  /** Whether the log is being truncated, which blocks appends. */
+  get isCutting(): boolean {
+    return this.#cutting !== null;
+  }
+
+  /** Whether a repair has exclusive access to the log: see {@link pause}. */
+  get isPaused(): boolean {
+    return this.#isPaused;
+  }
+
+  /** Whether this broker is elected, and has to compare the end of its log with the other replicas before it leads. */
+  get awaitsEndCheck(): boolean {
+    return this.#isElected && (this.#isEndCheckDue || this.#log.isShort);
+  }
+
+  get #isElected(): boolean {
+    return this.#state.leader === this.#context.nodeId && !this.#closed;
+  }
+
+  get closed(): boolean {
+    return this.#closed;
+  }
+
+  get settings(): PartitionSettings {
+    return this.#settings;
+  }
+  set settings(settings: PartitionSettings) {
+    this.#settings = settings;
+    // A lower min.insync.replicas may let the high watermark advance.
+    if (this.#isLeader) this.#advance();
+  }
+
+  /** Applies the partition's next state from the metadata log, or from the controller's response to its leader. */
+  update(state: PartitionImage): void {
+    // The controller's response may have arrived before the metadata log.
+    if (state.partitionEpoch < this.#state.partitionEpoch) return;
+    const before = this.#state;
+    this.#state = state;
+    const wasLeader = this.#isLeader;
+    const { localId, log } = this;
+    // A leader has added this replica to the ISR, so it has every committed record.
+    if (state.isr.length > 1 && state.isr.includes(localId) && !before.isr.includes(localId)) {
+      log.integrity.isEndProven = true;
+      log.integrity.expectedEnd = Math.min(log.integrity.expectedEnd, log.logEndOffset);
+    }
+    this.#takeRole(before);
+    if (this.#isLeader && wasLeader) this.#context.counters.onIsr(before.isr, state.isr);
+    if (state.leader !== before.leader || state.leaderEpoch !== before.leaderEpoch) this.fetches.finish();
+  }
+
+  /** Completes all waiting requests, because the partition is deleted or the broker is stopping. */
+  close(): void {
+    this.#closed = true;
+    this.#isLeader = false;
+    this.#leading = null;
+    this.#waiters.onLost();
+    this.#deletions.onLost();
+    this.fetches.finish();
+  }
+
+  /**
+   * NONE if the client's leader epoch is current; otherwise the error code that makes it refresh its metadata
+   * (KIP-320).
+   */
+  checkLeaderEpoch(clientEpoch: number): number {
+    if (!this.isLeader) return ErrorCode.NOT_LEADER_OR_FOLLOWER;
+    return this.checkEpoch(clientEpoch);
+  }
+
+  /** Like {@link checkLeaderEpoch}, for a replica that need not be the leader (KIP-392). */
+  checkEpoch(clientEpoch: number): number {
+    if (clientEpoch < 0 || clientEpoch === this.leaderEpoch) return ErrorCode.NONE;
+    return clientEpoch < this.leaderEpoch ? ErrorCode.FENCED_LEADER_EPOCH : ErrorCode.UNKNOWN_LEADER_EPOCH;
+  }
+
+  /** Whether enough replicas are in sync for acks=all. */
+  get hasEnoughInSync(): boolean {
+    return this.#state.isr.length >= this.#effectiveMinIsr();
+  }
+
+  /** Appends batches; the log validates them and assigns their offsets in place. Call it only on the leader. */
+  append(records: Uint8Array, options: Omit<AppendOptions, "leaderEpoch" | "marker"> = {}): AppendResult {
+    // Object spread would be ten times slower here.
+    const { origin, guard, checked } = options;
+    return this.#append(records, { leaderEpoch: this.leaderEpoch, origin, guard, checked });
+  }
+
+  /** Appends the marker that ends a transaction. Only to be called on the leader. */
+  appendMarker(batch: Uint8Array, marker: MarkerOptions): AppendResult {
+    return this.#append(batch, { leaderEpoch: this.leaderEpoch, origin: "coordinator", marker });
+  }
+
+  #append(records: Uint8Array, options: AppendOptions): AppendResult {
+    assert(
+      this.isLeader,
+      () => `cannot append to ${this.topic}-${this.index}: this broker is not the leader`,
+    );
+    this.#leading?.onAppend(this.log.logEndOffset);
+    const result = this.log.append(records, options);
+    if (result.error !== null || result.duplicate) return result;
+    // No other replica can continue this log any more.
+    this.#log.integrity.isEndProven = true;
+    this.fetches.onAppended(records.length);
+    if (!this.log.mustFlushForAck) this.#advance();
+    // With acks=0 the producer does not wait for the disk, but consumers can read the records only after a flush.
+    else void this.flushed(result.lastOffset + 1);
+    this.fetches.replicas.onReadable(records.length);
+    return result;
+  }
+
+  /** Whether an acknowledgement must wait for the disk (`flush.messages=1`). */
+  get acksNeedFlush(): boolean {
+    return this.log.mustFlushForAck;
+  }
+
+  /**
+   * Resolves with true when all records below `endOffset` are flushed on this broker, or with false if the flush fails.
+   */
+  async flushed(endOffset: number): Promise<boolean> {
+    const { log } = this;
+    const durable = await log.flushedTo(endOffset);
+    // The log has moved to another directory, and its copy there is flushed.
+    if (!durable && log !== this.log) return await this.flushed(endOffset);
+    if (durable && this.isLeader) this.#advance();
+    return durable;
+  }
+
+  /** Resolves with true when every replica in sync has everything below `endOffset`. */
+  replicated(endOffset: number): true | Promise<boolean> {
+    if (this.highWatermark >= endOffset) return true;
+    if (!this.#isLeader) return Promise.resolve(false);
+    const reached = this.#waiters.wait(endOffset);
+    // The request waits for the high watermark, which the flush advances.
+    if (this.acksNeedFlush) {
+      void this.flushed(endOffset).then((durable) => {
+        if (!durable) this.#waiters.onLost();
+      });
+    }
+    return reached;
+  }
+
+  /**
+   * Updates a follower's progress from its fetch. That may move the high watermark and bring the follower back into
+   * the ISR. Returns the error code for the follower.
+   */
+  onFollowerFetch(fetch: FollowerFetch): number {
+    const leading = this.#leading;
+    const point = this.#point;
+    if (leading === null || !leading.onFetch(fetch, point.endOffset, point.nowMs)) {
+      return this.#state.replicas.includes(fetch.replicaId)
+        ? ErrorCode.NOT_LEADER_OR_FOLLOWER
+        : ErrorCode.UNKNOWN_LEADER_EPOCH;
+    }
+    if (leading.mayExpand(fetch.replicaId, point)) this.#context.onIsrWish(this);
+    if (this.#deletions.size > 0) this.#deletions.onReached(this.lowWatermark);
+    if (this.highWatermark < fetch.fetchOffset) this.#advance();
+    return ErrorCode.NONE;
+  }
+
+  /** Whether acknowledgements wait for this follower. */
+  isWaitedFor(id: NodeId): boolean {
+    const nowMs = this.#context.clock.monotonicMs();
+    return this.#leading?.isWaitedFor(id, this.log.logEndOffset, nowMs) === true;
+  }
+
+  /**
+   * Checks whether a follower has fallen behind or may be in sync again. Call it periodically, and when brokers start
+   * or stop, because an idle follower does not repeat its offsets.
+   */
+  checkIsr(): void {
+    const leading = this.#leading;
+    if (leading === null || !this.#isLeader) return;
+    const point = this.#point;
+    if (leading.mayShrink(point) || leading.mayExpandToAny(point)) this.#context.onIsrWish(this);
+    if (this.#deletions.size > 0) this.#deletions.onReached(this.lowWatermark);
+    // The wait for an out-of-sync replica may have timed out.
+    this.#advance();
+  }
+
+  /** The ISR to request from the controller; null when it need not change, or a request is in progress. */
+  proposeIsr(brokerEpoch: number): IsrProposal | null {
+    // The followers of an offline log cannot fetch, and one of them should lead.
+    if (!this.#isLeader || this.log.offline !== null) return null;
+    const { leaderEpoch, partitionEpoch } = this.#state;
+    const members = this.#leading === null
+      ? this.#proposeAlone(brokerEpoch)
+      : this.#leading.propose(this.#point, brokerEpoch);
+    return members === null ? null : { members, leaderEpoch, partitionEpoch };
+  }
+
+  /** Whether the response to a proposal is still relevant: no newer state is known. */
+  isCurrent({ leaderEpoch, partitionEpoch, members }: IsrProposal): boolean {
+    return this.#isElected && leaderEpoch === this.#state.leaderEpoch &&
+      partitionEpoch === this.#state.partitionEpoch &&
+      (this.#leading === null || this.#leading.proposed === members);
+  }
+
+  /** Called when the controller has definitely rejected the proposal. */
+  withdrawIsr(): void {
+    this.#leading?.withdraw();
+    if (this.#isLeader) this.#advance();
+  }
+
+  /** Where the latest epoch at or before `epoch` ended, as far as this log knows (KIP-279). */
+  endOfEpoch(epoch: number): EpochEnd {
+    if (epoch === this.leaderEpoch) return { epoch, endOffset: this.log.logEndOffset };
+    return this.log.epochs.endOffsetFor(epoch, this.log.logEndOffset);
+  }
+
+  /** Deletes the records below `offset`, which is at most the high watermark. */
+  raiseLogStart(offset: number): void {
+    this.log.raiseLogStartOffset(offset);
+    this.fetches.finish();
+  }
+
+  /** Retention has raised the log start offset. Followers get it with the next response, even without new records. */
+  #onExpired(): void {
+    this.fetches.replicas.onReadable(0);
+    this.fetches.onLogChanged();
+    this.#context.onExpired(this);
+  }
+
+  /** On a follower: called after the leader's records were appended. */
+  onReplicated(bytes: number): void {
+    this.#context.counters.onReplicated(this.traffic, bytes);
+  }
+
+  /** The lowest log start offset of the replicas that are alive. */
+  get lowWatermark(): number {
+    const { logStartOffset } = this.log;
+    return this.#leading?.lowWatermark(logStartOffset) ?? logStartOffset;
+  }
+
+  /** Resolves with true when all live replicas have deleted the records below `offset`. */
+  deleted(offset: number): true | Promise<boolean> {
+    return this.lowWatermark >= offset ? true : this.#deletions.wait(offset);
+  }
+
+  /** On a follower: updates the high watermark from the leader. It never moves back. */
+  onLeaderHighWatermark(offset: number): void {
+    const next = Math.min(offset, this.log.logEndOffset);
+    if (next <= this.log.highWatermark) return;
+    const stableBefore = this.lastStableOffset;
+    this.log.highWatermark = next;
+    this.fetches.readers.finish();
+    if (this.lastStableOffset > stableBefore) this.fetches.committedReaders.finish();
+    else this.fetches.committedReaders.onMoved();
+  }
+
+  /** On a follower: truncates the log with `task`. A role change that arrives meanwhile is applied afterwards. */
+  async cut(task: () => Promise<void>): Promise<void> {
+    assert(
+      !this.isCutting && !this.#isLeader,
+      `${this.topic}-${this.index} is cut once at a time, by followers`,
+    );
+    const { promise, resolve } = Promise.withResolvers<void>();
+    this.#cutting = promise;
+    try {
+      await task();
+    } finally {
+      this.#cutting = null;
+      this.#isPaused = false;
+      resolve();
+      this.fetches.onLogChanged();
+      this.#retakeRole();
+    }
+  }
+
+  /** Runs `task` while this replica neither leads nor fetches, so that nothing else is appended. */
+  async pause(task: () => Promise<void>): Promise<void> {
+    while (this.#cutting !== null) await this.#cutting;
+    if (this.#closed) return;
+    this.#isPaused = true;
+    this.#retakeRole();
+    await this.cut(task);
+  }
+
+  /** The end of the log was compared with these replicas; the others did not answer. */
+  onEndChecked(compared: readonly NodeId[]): void {
+    const ahead = this.#ahead;
+    if (ahead !== null && !compared.includes(ahead.id) && this.#context.clock.monotonicMs() < ahead.untilMs) {
+      return;
+    }
+    this.#ahead = null;
+    this.#isEndCheckDue = false;
+    this.#comparedWith = [...new Set([...this.#comparedWith, ...compared])];
+    if (this.#leading !== null && !this.#isLeader) this.#leading.epochStartOffset = this.log.logEndOffset;
+    this.#retakeRole();
+  }
+
+  /**
+   * Handles a follower that has records that this leader lacks. Returns true if the follower must not truncate yet,
+   * because this log may have lost those records; the leader then repeats its end check.
+   */
+  onFollowerAhead(id: NodeId): boolean {
+    if (this.log.integrity.isEndProven || this.#comparedWith.includes(id)) return false;
+    this.#comparedWith = [...this.#comparedWith, id];
+    this.#ahead = { id, untilMs: this.#context.clock.monotonicMs() + AHEAD_TIMEOUT_MS };
+    this.#isEndCheckDue = true;
+    this.#retakeRole();
+    return true;
+  }
+
+  #retakeRole(): void {
+    if (this.#closed) return;
+    this.#takeRole(this.#state);
+    this.#context.onLateRole(this);
+  }
+
+  #takeRole(before: PartitionImage | null): void {
+    const state = this.#state;
+    const wasLeader = this.#isLeader;
+    this.#alone = state.replicas.length === SINGLE_REPLICA;
+    if (this.#isElected && before?.leader !== state.leader) {
+      this.#isEndCheckDue = !this.#alone && !this.log.integrity.isEndProven;
+      // An unclean election abandons the records of the replicas that are down.
+      const isGivenUp = state.leaderRecoveryState !== 0 &&
+        before?.lastKnownElr.includes(state.leader) === false;
+      this.#comparedWith = isGivenUp ? state.replicas : NOBODY;
+    }
+    this.#isLeader = this.#isElected && !this.isCutting && !this.#isPaused && !this.awaitsEndCheck;
+    const at = { endOffset: this.log.logEndOffset, nowMs: this.#context.clock.monotonicMs() };
+    if (!this.#isLeader) {
+      // A leader that pauses must remember the ISR that it has requested.
+      if (this.#isElected) this.#leading?.update(state, at);
+      else this.#leading = null;
+      if (!wasLeader) return;
+      this.#waiters.onLost();
+      this.#deletions.onLost();
+      return;
+    }
+    if (!wasLeader || before?.leaderEpoch !== state.leaderEpoch) this.log.beginEpoch(state.leaderEpoch);
+    if (!wasLeader) this.fetches.onLeader(this.log);
+    if (this.#alone) this.#leading = null;
+    else if (this.#leading === null) this.#leading = new LeaderState(this.#context, state, at);
+    else this.#leading.update(state, at);
+    const wishes = state.leaderRecoveryState !== 0 ||
+      this.#leading?.mayExpandToAny(this.#point) === true;
+    if (wishes) this.#context.onIsrWish(this);
+    this.#advance();
+    // A follower's records count only once they are flushed, and no other code may trigger that flush.
+    if (this.acksNeedFlush && this.log.flushedOffset < at.endOffset) void this.flushed(at.endOffset);
+  }
+
+  /** A single replica only has to report that its log is complete (KIP-704). */
+  #proposeAlone(brokerEpoch: number): readonly IsrMember[] | null {
+    if (this.#state.leaderRecoveryState === 0) return null;
+    return [{ brokerId: this.#context.nodeId, brokerEpoch }];
+  }
+
+  /** The end offset of this replica: with `flush.messages=1`, of its flushed records. */
+  #localEndOffset(): number {
+    return this.acksNeedFlush ? this.log.flushedOffset : this.log.logEndOffset;
+  }
+
+  /** The progress of this replica, for the leader. */
+  get #point(): LeaderPoint {
+    const nowMs = this.#context.clock.monotonicMs();
+    return { highWatermark: this.highWatermark, endOffset: this.log.logEndOffset, nowMs };
+  }
+
+  #effectiveMinIsr(): number {
+    return Math.min(this.#settings.minInSyncReplicas, this.#state.replicas.length);
+  }
+
+  #advance(): void {
+    const highWatermark = this.log.highWatermark;
+    const next = this.#replicatedOffset();
+    if (next <= highWatermark) return;
+    const stableBefore = this.lastStableOffset;
+    this.log.highWatermark = next;
+    this.#waiters.onReached(next);
+    this.fetches.onHighWatermark(this.log, highWatermark, stableBefore);
+    if (this.#leading !== null) this.fetches.replicas.onMoved();
+  }
+
+  #replicatedOffset(): number {
+    if (this.#alone) return this.#localEndOffset();
+    // Records on too few replicas are not committed: a replica of the ELR could lack them (KIP-966).
+    if (this.#leading === null || !this.hasEnoughInSync) return -1;
+    const nowMs = this.#context.clock.monotonicMs();
+    return this.#leading.replicatedOffset(this.#localEndOffset(), this.log.logEndOffset, nowMs);
+  }
+}

@@ -1,0 +1,46 @@
+/** The dependencies of a partition: its name, the settings of its topic, and its listeners. */
+
+import type { Uuid } from "../../core/ids.ts";
+import type { Clock } from "../../platform/platform.ts";
+import type { BrokerCounters } from "../../metrics/traffic.ts";
+import type { Partition } from "./partition.ts";
+import type { Admission } from "../produce/admission.ts";
+import type { IsrMember, LeaderContext } from "../replication/leader_state.ts";
+import type { ThrottledSides } from "../replication/replication_quota.ts";
+
+/** The identity of the partition, which never changes. */
+export interface PartitionIdentity {
+  readonly topic: string;
+  readonly topicId: Uuid;
+  readonly index: number;
+}
+
+/** The settings of its topic. */
+export interface PartitionSettings {
+  readonly minInSyncReplicas: number;
+  /** The steps that the batches of producers pass. */
+  readonly admission: Admission;
+  /** The sides on which its replication is throttled while it is out of sync (KIP-73). */
+  readonly throttled: ThrottledSides;
+}
+
+/** The services that all partitions of a broker share. */
+export interface PartitionContext extends LeaderContext {
+  readonly clock: Clock;
+  readonly counters: BrokerCounters;
+  /** The leader wants another ISR; {@link Partition.proposeIsr} returns it. */
+  readonly onIsrWish: (partition: Partition) => void;
+  /** Called when the partition starts or suspends its role without a metadata change. */
+  readonly onLateRole: (partition: Partition) => void;
+  /** The log of the partition is damaged, or has gone offline. */
+  readonly onDamaged: (partition: Partition) => void;
+  /** Retention has removed records of the partition. */
+  readonly onExpired: (partition: Partition) => void;
+}
+
+/** A requested ISR, and the partition state that it is based on. */
+export interface IsrProposal {
+  readonly members: readonly IsrMember[];
+  readonly leaderEpoch: number;
+  readonly partitionEpoch: number;
+}

@@ -1,0 +1,447 @@
+/** The partitions this broker holds replicas of, kept in step with the metadata log. */
+
+import type { BrokerConfig } from "../../config/broker_config.ts";
+import type { TopicConfig } from "../../config/table.ts";
+import { ByteQuota } from "../../core/work/byte_quota.ts";
+import type { NodeId, Uuid } from "../../core/ids.ts";
+import {
+  parsePartitionDirectoryName,
+  partitionDirectoryName,
+  type TopicPartition,
+} from "../../log/files/file_names.ts";
+import type { LogManager } from "../../log/log_manager.ts";
+import type { PartitionLog } from "../../log/partition_log.ts";
+import type { RetentionClock } from "../../log/retention/retention_clock.ts";
+import type { MetadataChange, TopicChange } from "../../metadata/change.ts";
+import {
+  ConfigResourceType,
+  type MetadataImage,
+  type PartitionImage,
+  topicConfigs,
+  type TopicImage,
+} from "../../metadata/image.ts";
+import { directoryOf, isDirectoryOnline } from "../../metadata/directories.ts";
+import { DiskError } from "../../platform/disk.ts";
+import { ErrorCode } from "../../protocol/error_codes.ts";
+import type { BrokerContext } from "../context.ts";
+import { logConfigOf } from "./log_configs.ts";
+import { BrokerCounters } from "../../metrics/traffic.ts";
+import { Partition } from "./partition.ts";
+import type { PartitionContext, PartitionSettings } from "./partition_context.ts";
+import { type Admission, admissionOf } from "../produce/admission.ts";
+import { type ReplicationQuotas, throttledSides } from "../replication/replication_quota.ts";
+import type { Platform, Timer } from "../../platform/platform.ts";
+
+export interface ReplicaManagerParts
+  extends
+    Pick<BrokerContext, "nodeId" | "config" | "logger" | "metadata">,
+    Pick<Platform, "clock" | "timers"> {
+  readonly logs: LogManager;
+  /** Whether the disk of a log directory of this broker has failed. */
+  readonly hasFailed: (directory: Uuid) => boolean;
+  readonly events: ReplicaEvents;
+}
+
+/** The listeners of partitions. */
+export interface ReplicaEvents {
+  /** A leader wants another ISR. */
+  readonly onIsrWish: (partition: Partition) => void;
+  /** Called when a partition is added or its state changes. */
+  readonly onRole: (partition: Partition) => void;
+  /** Called when a partition takes its role later than the metadata assigned it. */
+  readonly onLateRole: (partition: Partition) => void;
+  /** Called when a partition is opened late, because its log could not be opened earlier. */
+  readonly onLate: (partition: Partition) => void;
+  /** Called when a partition is removed from this broker. */
+  readonly onGone: (partition: Partition) => void;
+  /** A partition's log is damaged, or has gone offline. */
+  readonly onDamaged: (partition: Partition) => void;
+  /** Retention has removed records of a partition. */
+  readonly onExpired: (partition: Partition) => void;
+  /** Called when a partition has moved to another log directory. */
+  readonly onMoved: (partition: Partition) => void;
+}
+
+/** A topic with its resolved configs and the partitions of it that are here. */
+interface HostedTopic {
+  readonly id: Uuid;
+  readonly name: string;
+  config: TopicConfig;
+  admission: Admission;
+  /** By index; undefined where this broker has no replica. */
+  readonly partitions: (Partition | undefined)[];
+  /** The partitions whose logs are not open, by index. */
+  readonly unopened: Map<number, Unopened>;
+}
+
+/** A partition of this broker whose log is not checked yet, or could not be opened. */
+interface Unopened {
+  /** Its state in the metadata. */
+  readonly state: PartitionImage;
+  /** Whether the failure is transient (too many open files, or no disk space), so the open is retried. */
+  readonly isPassing: boolean;
+}
+
+/** The delay before a failed open is retried, in milliseconds. */
+const REOPEN_DELAY_MS = 5_000;
+
+export class ReplicaManager {
+  readonly counters = new BrokerCounters();
+  /** The quotas of replicas that are not in sync. */
+  readonly quotas: ReplicationQuotas;
+  /** The logs of all partitions, with their directories. */
+  readonly logs: LogManager;
+  readonly #parts: ReplicaManagerParts;
+  readonly #byName = new Map<string, HostedTopic>();
+  readonly #byId = new Map<Uuid, HostedTopic>();
+  readonly #context: PartitionContext;
+  /** Once closed, no log is opened or deleted. */
+  isClosed = false;
+  /** When each follower last fetched. */
+  readonly #heardMs = new Map<NodeId, number>();
+  #openAgain: Timer | null = null;
+  /** Whether the metadata is applied, so that a log without a partition counts as stray. */
+  #knowsStrays = false;
+  readonly events: ReplicaEvents;
+
+  constructor(parts: ReplicaManagerParts) {
+    this.#parts = parts;
+    this.logs = parts.logs;
+    this.events = parts.events;
+    const { nodeId, clock, config, events: { onIsrWish, onLateRole, onDamaged, onExpired } } = parts;
+    this.quotas = replicationQuotas(config, clock);
+    this.#context = {
+      nodeId,
+      clock,
+      counters: this.counters,
+      maxLagMs: config.get("replica.lag.time.max.ms"),
+      isEligible: (id, brokerEpoch, directory) => this.#isEligible(id, brokerEpoch, directory),
+      isAlive: (id) => parts.metadata.image.brokers.get(id)?.fenced === false,
+      heardMs: (id) => this.#heardMs.get(id) ?? -Infinity,
+      brokerEpochOf: (id) => parts.metadata.image.brokers.get(id)?.epoch ?? -1,
+      onIsrWish,
+      onLateRole,
+      onDamaged,
+      onExpired,
+    };
+    parts.config.onChange(() => {
+      for (const name of this.#byName.keys()) this.#refreshTopic(parts.metadata.image, name);
+    });
+    parts.logs.unchecked.onSettled = (partition) => this.#onSettled(partition);
+  }
+
+  /** The log directories. */
+  get directories(): readonly string[] {
+    return this.logs.directories.map((directory) => directory.path);
+  }
+
+  /** Makes the log start offsets of all partitions survive a crash. Resolves with false when the disk fails. */
+  async saveLogStartOffsets(): Promise<boolean> {
+    try {
+      await this.logs.checkpoint("logStartOffsets");
+      return true;
+    } catch (error) {
+      if (!(error instanceof DiskError)) throw error;
+      this.#parts.logger.error("could not save log start offsets", { reason: error.message });
+      return false;
+    }
+  }
+
+  /** The log directory that a partition is in. */
+  directoryOf(partition: Partition): string {
+    return this.logs.directoryOf(partition.log);
+  }
+
+  /** The clock that retention uses. */
+  get retentionClock(): RetentionClock {
+    return this.logs.retention.clock;
+  }
+
+  /** The partition of a log; undefined when none uses it yet. */
+  using(log: PartitionLog): Partition | undefined {
+    const name = parsePartitionDirectoryName(log.name);
+    const partition = name === null ? undefined : this.find(name.topic, name.partition);
+    return partition?.log === log ? partition : undefined;
+  }
+
+  *partitions(): Generator<Partition> {
+    for (const topic of this.#byName.values()) {
+      for (const partition of topic.partitions) if (partition !== undefined) yield partition;
+    }
+  }
+
+  /** A partition with a replica on this broker, as leader or follower. */
+  find(topic: string, index: number): Partition | undefined {
+    return this.#byName.get(topic)?.partitions[index];
+  }
+
+  findById(topicId: Uuid, index: number): Partition | undefined {
+    return this.#byId.get(topicId)?.partitions[index];
+  }
+
+  /** The partition if it is led here; otherwise the error code for the client. */
+  leaderOf(topic: string, index: number): Partition | number {
+    const partition = this.find(topic, index);
+    if (partition?.isLeader === true) return partition;
+    if (this.#parts.metadata.topic(topic)?.partitions[index] === undefined) {
+      return ErrorCode.UNKNOWN_TOPIC_OR_PARTITION;
+    }
+    return this.#whyNotHere(this.#byName.get(topic), index);
+  }
+
+  leaderById(topicId: Uuid, index: number): Partition | number {
+    const partition = this.findById(topicId, index);
+    if (partition?.isLeader === true) return partition;
+    const topic = this.#parts.metadata.topicById(topicId);
+    if (topic === undefined) return ErrorCode.UNKNOWN_TOPIC_ID;
+    if (topic.partitions[index] === undefined) return ErrorCode.UNKNOWN_TOPIC_OR_PARTITION;
+    return this.#whyNotHere(this.#byId.get(topicId), index);
+  }
+
+  /** Whether this broker will lead a partition once its log is checked. If so, that check is prioritized. */
+  isAwaited(topic: string, index: number): boolean {
+    const unopened = this.#byName.get(topic)?.unopened.get(index);
+    return unopened?.state.leader === this.#parts.nodeId &&
+      this.logs.unchecked.want(partitionDirectoryName(topic, index));
+  }
+
+  /** Records a fetch from a follower. */
+  onHeard(id: NodeId): void {
+    this.#heardMs.set(id, this.#parts.clock.monotonicMs());
+  }
+
+  /** The configs of a topic that has partitions here. */
+  configOf(topic: string): TopicConfig | undefined {
+    return this.#byName.get(topic)?.config;
+  }
+
+  /**
+   * Updates logs and roles to match `image`, which differs from the last one by `change`, one partition per step. The
+   * caller may do other work between the steps; {@link close} ends them.
+   */
+  *apply(image: MetadataImage, change: MetadataChange): Generator<void> {
+    // One change may delete a topic and create it again under the same name, so old logs are removed first.
+    for (const topic of change.topics.values()) if (topic.after === null) yield* this.#drop(topic);
+    for (const topic of change.topics.values()) {
+      if (topic.after !== null) yield* this.#update(image, topic.after, topic.partitions);
+    }
+    for (const { type, name } of change.configs) {
+      if (type === ConfigResourceType.TOPIC) this.#refreshTopic(image, name);
+    }
+  }
+
+  /**
+   * Renames the logs that the metadata does not assign to this broker. Their topics may have been deleted while this
+   * broker was down, but the metadata may also belong to another cluster. So the logs are kept, as in Kafka.
+   */
+  setStraysAside(): void {
+    this.#knowsStrays = true;
+    this.logs.onStarted();
+    for (const log of [...this.logs.logs()]) this.#setStrayAside(log);
+  }
+
+  #setStrayAside(log: PartitionLog): void {
+    const partition = this.using(log) === undefined ? parsePartitionDirectoryName(log.name) : null;
+    if (partition === null) return;
+    try {
+      this.#setAside(partition.topic, partition.partition);
+    } catch (error) {
+      if (!(error instanceof DiskError)) throw error;
+      this.#parts.logger.error("failed to rename a stray partition", {
+        log: log.name,
+        reason: error.message,
+      });
+    }
+  }
+
+  #setAside(topic: string, partition: number): void {
+    const directory = this.logs.setAside(topic, partition);
+    const name = `${topic}-${partition}`;
+    this.#parts.logger.warn("renamed a stray partition that is unknown to the cluster", {
+      log: name,
+      directory,
+    });
+  }
+
+  /** Completes all requests that wait for a partition. The log manager closes the logs. */
+  close(): void {
+    this.isClosed = true;
+    this.#openAgain?.cancel();
+    for (const partition of this.partitions()) partition.close();
+  }
+
+  /** A broker is not eligible for the ISR if it is fenced, is stopping, or has restarted since its fetch. */
+  #isEligible(id: NodeId, brokerEpoch: number, directory: Uuid): boolean {
+    const broker = this.#parts.metadata.image.brokers.get(id);
+    if (broker === undefined || broker.fenced || broker.inControlledShutdown) return false;
+    if (broker.fullLogDirs.includes(directory) || !isDirectoryOnline(broker, directory)) return false;
+    return brokerEpoch < 0 || brokerEpoch === broker.epoch;
+  }
+
+  /**
+   * The error code for a partition that exists but is not served here. `hosted` is its topic, if this broker has any of
+   * its partitions.
+   */
+  #whyNotHere(hosted: HostedTopic | undefined, index: number): number {
+    if (hosted === undefined) return ErrorCode.NOT_LEADER_OR_FOLLOWER;
+    const { unchecked } = this.logs;
+    if (unchecked.want(partitionDirectoryName(hosted.name, index))) return ErrorCode.NOT_LEADER_OR_FOLLOWER;
+    // A log that cannot be opened is treated like a log on a failed disk.
+    const isLost = hosted.unopened.has(index) || (hosted.partitions[index]?.log.offline ?? null) !== null;
+    return isLost ? ErrorCode.KAFKA_STORAGE_ERROR : ErrorCode.NOT_LEADER_OR_FOLLOWER;
+  }
+
+  *#update(image: MetadataImage, topic: TopicImage, indexes: readonly number[]): Generator<void> {
+    const hosted = this.#host(image, topic);
+    for (const index of indexes) {
+      yield;
+      if (this.isClosed) return;
+      const state = topic.partitions[index];
+      if (state === undefined) continue;
+      const isReplica = state.replicas.includes(this.#parts.nodeId);
+      const known = hosted.partitions[index];
+      if (!isReplica) {
+        this.#dropPartition(hosted, index);
+      } else if (known !== undefined) {
+        known.update(state);
+        this.events.onRole(known);
+      } else {
+        this.#open(hosted, index, state);
+      }
+    }
+  }
+
+  #open(hosted: HostedTopic, index: number, state: PartitionImage): void {
+    const { logs, logger, nodeId, hasFailed } = this.#parts;
+    const { name, id } = hosted;
+    hosted.unopened.set(index, { state, isPassing: false });
+    if (logs.unchecked.has(partitionDirectoryName(name, index))) return;
+    try {
+      const existing = logs.get(name, index);
+      // Its log is on a disk that may come back, so a second log in another directory would only waste space.
+      if (existing === undefined && hasFailed(directoryOf(state, nodeId))) return;
+      // The log of a deleted topic must not become data of a new topic with the same name (KIP-516).
+      if (existing !== undefined && existing.topicId !== null && existing.topicId !== id) {
+        this.#setAside(name, index);
+      }
+      const config = logConfigOf(hosted.config);
+      const log = logs.getOrCreate(name, index, { topicId: id, config });
+      log.config = config;
+      const start = { state, settings: this.#settingsOf(hosted, index) };
+      const partition = new Partition({ topic: name, topicId: id, index }, log, this.#context, start);
+      hosted.partitions[index] = partition;
+      hosted.unopened.delete(index);
+      this.events.onRole(partition);
+    } catch (error) {
+      if (!(error instanceof DiskError)) throw error;
+      const { isPassing } = error;
+      hosted.unopened.set(index, { state, isPassing });
+      if (isPassing) this.#openAgain ??= this.#parts.timers.after(REOPEN_DELAY_MS, () => this.#openPassed());
+      logger.error("could not open a partition", { topic: name, partition: index, reason: error.message });
+    }
+  }
+
+  /** Opens the logs that failed for lack of open files or disk space. Stops at the first one that fails again. */
+  #openPassed(): void {
+    this.#openAgain = null;
+    for (const hosted of this.#byId.values()) {
+      for (const [index, { isPassing }] of [...hosted.unopened]) {
+        if (isPassing) this.#openLate(hosted, index);
+        if (this.#openAgain !== null) return;
+      }
+    }
+  }
+
+  #openLate(hosted: HostedTopic, index: number): void {
+    this.#open(hosted, index, hosted.unopened.get(index)!.state);
+    const partition = hosted.partitions[index];
+    if (partition !== undefined) this.events.onLate(partition);
+  }
+
+  /** Called when a log has been checked and opened, or has been deleted so that its name is free. */
+  #onSettled({ topic, partition: index }: TopicPartition): void {
+    if (this.isClosed) return;
+    const hosted = this.#byName.get(topic);
+    if (hosted?.unopened.has(index) === true) return this.#openLate(hosted, index);
+    const log = this.logs.get(topic, index);
+    if (log !== undefined && this.#knowsStrays) this.#setStrayAside(log);
+  }
+
+  #host(image: MetadataImage, topic: TopicImage): HostedTopic {
+    let hosted = this.#byId.get(topic.id);
+    if (hosted === undefined) {
+      const config = this.#parts.config.topic(topicConfigs(image, topic.name));
+      const admission = admissionOf(topic.name, config);
+      hosted = { id: topic.id, name: topic.name, config, admission, partitions: [], unopened: new Map() };
+      this.#byId.set(topic.id, hosted);
+      this.#byName.set(topic.name, hosted);
+    }
+    return hosted;
+  }
+
+  *#drop(change: TopicChange): Generator<void> {
+    const hosted = this.#byId.get(change.id);
+    if (hosted === undefined) return;
+    this.#byId.delete(change.id);
+    if (this.#byName.get(change.name) === hosted) this.#byName.delete(change.name);
+    for (const index of [...hosted.partitions.keys(), ...hosted.unopened.keys()]) {
+      if (this.isClosed) return;
+      this.#dropPartition(hosted, index);
+      yield;
+    }
+  }
+
+  #dropPartition(hosted: HostedTopic, index: number): void {
+    const partition = hosted.partitions[index];
+    const isUnchecked = hosted.unopened.delete(index) &&
+      this.logs.unchecked.has(partitionDirectoryName(hosted.name, index));
+    if (partition !== undefined) {
+      hosted.partitions[index] = undefined;
+      partition.close();
+      this.events.onGone(partition);
+    }
+    if (partition !== undefined || isUnchecked) this.#deleteLog(hosted.name, index);
+  }
+
+  #deleteLog(topic: string, partition: number): void {
+    try {
+      this.logs.delete(topic, partition);
+    } catch (error) {
+      if (!(error instanceof DiskError)) throw error;
+      this.#parts.logger.error("could not delete a partition", { topic, partition, reason: error.message });
+    }
+  }
+
+  #refreshTopic(image: MetadataImage, name: string): void {
+    const hosted = this.#byName.get(name);
+    if (hosted === undefined) return;
+    hosted.config = this.#parts.config.topic(topicConfigs(image, name));
+    hosted.admission = admissionOf(name, hosted.config);
+    const logConfig = logConfigOf(hosted.config);
+    for (const partition of hosted.partitions) {
+      if (partition === undefined) continue;
+      partition.log.config = logConfig;
+      partition.settings = this.#settingsOf(hosted, partition.index);
+    }
+  }
+
+  #settingsOf({ config, admission }: HostedTopic, index: number): PartitionSettings {
+    return {
+      minInSyncReplicas: config["min.insync.replicas"],
+      admission,
+      throttled: throttledSides(config, index, this.#parts.nodeId),
+    };
+  }
+}
+
+/** The replication quotas, from the current configs. */
+export function replicationQuotas(config: BrokerConfig, clock: ReplicaManagerParts["clock"]) {
+  return {
+    leader: new ByteQuota(clock, () => config.get("leader.replication.throttled.rate") ?? Infinity),
+    follower: new ByteQuota(clock, () => config.get("follower.replication.throttled.rate") ?? Infinity),
+    rebalance: new ByteQuota(clock, () => {
+      const rate = config.get("rebalance.throttle.bytes.per.second");
+      return rate < 0 ? Infinity : rate;
+    }),
+  };
+}

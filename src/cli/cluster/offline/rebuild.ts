@@ -1,0 +1,103 @@
+/** `sluice cluster recover --from URL`: makes a data directory from the remote storage of a lost cluster. */
+
+import { brokerTable, definitionIn } from "../../../config/table.ts";
+import { UsageError } from "../../../core/errors.ts";
+import { nodeId as asNodeId } from "../../../core/ids.ts";
+import { rebuildDirectory } from "../../../tier/cluster/rebuild/data_directory.ts";
+import { findCluster, type StoredCluster } from "../../../tier/cluster/rebuild/stored_cluster.ts";
+import { DiskError } from "../../../platform/disk.ts";
+import { CLUSTERS } from "../../../tier/store/marked_store.ts";
+import { baseOffsetOf } from "../../../tier/catalogue/object_keys.ts";
+import { hasObject } from "../../../tier/store/object_store.ts";
+import { StoreNote } from "../../../tier/store/store_note.ts";
+import { type CliContext, ExitCode, print, say } from "../../context.ts";
+import { CommandError } from "../../exit.ts";
+import { shellWord } from "../../shared/values/shell_word.ts";
+import { openStoreAt } from "../../shared/connection/store_access.ts";
+import { describeFound, describeLost } from "./rebuild_report.ts";
+import type { RecoverOptions } from "./recover.ts";
+
+/** The default data directory of `sluice broker`. */
+const DEFAULT_DIRECTORY = "sluice-data";
+
+export async function rebuildCluster(
+  options: RecoverOptions & { readonly from: string },
+  context: CliContext,
+): Promise<number> {
+  const { from, directory = DEFAULT_DIRECTORY } = options;
+  const { platform } = context;
+  checkEmpty(context, directory);
+  const store = await openStoreAt(from, options, context);
+  await say(context, `reading ${from}\n`);
+  const cluster = await findCluster(store, options.cluster, platform);
+  checkEnds(cluster);
+  const former = [...cluster.image.brokers.keys()];
+  const nodeId = asNodeId(options.nodeId ?? Math.min(...former, former.length === 0 ? 1 : Infinity));
+  platform.disk.makeDirectory(directory);
+  const lock = platform.disk.lockDirectory(directory);
+  try {
+    checkEmpty(context, directory);
+    const positions = await rebuildDirectory(cluster, platform, { directory, nodeId });
+    // Otherwise a node that is started with a mistyped URL would take an empty place for its remote storage.
+    if (await hasObject(store, CLUSTERS + cluster.clusterId)) {
+      await new StoreNote(platform.disk, directory).write(from);
+    }
+    await print(context, describeFound(cluster, positions) + describeLost(cluster, positions));
+    const others = former.filter((id) => id !== nodeId);
+    await print(context, nextSteps({ ...options, directory }, { nodeId, others }));
+    return ExitCode.DONE;
+  } finally {
+    lock.release();
+  }
+}
+
+/** The next records of a partition would take the offsets of those whose manifest cannot be read, and replace them. */
+function checkEnds({ partitions }: StoredCluster): void {
+  for (const { faults, inForce, deletedTo } of partitions) {
+    for (const [key, reason] of faults) {
+      if (baseOffsetOf(key) < (inForce.at(-1)?.to ?? deletedTo)) continue;
+      throw new CommandError(
+        `${key}: ${reason}. This segment may hold the newest records of the partition: try again, or ` +
+          "delete the object first if you accept losing them",
+      );
+    }
+  }
+}
+
+/** The directory may only have the files of a new file system. */
+function checkEmpty({ platform: { disk } }: CliContext, directory: string): void {
+  try {
+    const found = disk.exists(directory) ? disk.list(directory) : [];
+    const [first] = found.filter(({ name }) => name !== "lost+found" && name !== ".lock");
+    if (first === undefined) return;
+    throw new CommandError(
+      `"${directory}" is not empty (it contains ${first.name}); expected an empty or new directory`,
+    );
+  } catch (error) {
+    if (!(error instanceof DiskError) || error.code !== "not-a-directory") throw error;
+    throw new UsageError(`"${directory}" is a file; expected an empty or new directory`);
+  }
+}
+
+/** The commands that start the cluster again. */
+function nextSteps(
+  { from, config, set, directory }: RecoverOptions & { readonly from: string; readonly directory: string },
+  { nodeId, others }: { readonly nodeId: number; readonly others: readonly number[] },
+): string {
+  // The secrets of a command line do not belong into its output.
+  const given = set.filter(([name]) => name !== "remote.storage.url").map(([name, value]) =>
+    ` --set ${shellWord(`${name}=${definitionIn(brokerTable, name)?.type === "password" ? "..." : value}`)}`
+  ).join("");
+  const settings =
+    (config === undefined ? `--set remote.storage.url=${shellWord(from)}` : `--config ${shellWord(config)}`) +
+    given;
+  const start = `  sluice broker --data-dir ${shellWord(directory)} --node-id ${nodeId} ${settings}\n`;
+  const join = others.map((id) =>
+    `  sluice broker --data-dir NEW --node-id ${id} ${settings} --join HOST:9092\n`
+  );
+  return `\n"${directory}" is node ${nodeId} of this cluster now. Start it with its previous settings:\n${start}` +
+    (join.length === 0
+      ? ""
+      : `Then start the other nodes, each with an empty directory:\n${join.slice(0, 4).join("")}`) +
+    "While the old cluster runs, the new one only reads the storage. It takes over when the old one has stopped.\n";
+}

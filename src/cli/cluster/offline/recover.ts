@@ -1,0 +1,148 @@
+/** `sluice cluster recover`. */
+
+import { UsageError } from "../../../core/errors.ts";
+import { silentLogger } from "../../../core/logger.ts";
+import { formatAddress } from "../../../platform/network/address.ts";
+import { isMajorityLost, readRemains, type Remains, voteAlone } from "../../../data_dir/quorum_recovery.ts";
+import { defineCommand, type ValuesOf } from "../../command.ts";
+import { type CliContext, ExitCode, print } from "../../context.ts";
+import { CommandError } from "../../exit.ts";
+import {
+  argument,
+  integer,
+  message,
+  option,
+  optional,
+  string,
+  valueOf,
+} from "../../shared/values/options.ts";
+import { shellWord } from "../../shared/values/shell_word.ts";
+import { storeFlags } from "../../shared/connection/store_access.ts";
+import { whileStopped } from "./stopped_node.ts";
+
+function parseIds(text: string): readonly number[] {
+  const words = text.split(",");
+  if (!words.every((word) => /^\d{1,9}$/.test(word))) {
+    throw new UsageError(`invalid controller list "${text}"; expected node ids, such as 2,3`);
+  }
+  return words.map(Number);
+}
+
+const flags = {
+  directory: optional(argument(string({ metavar: "DIR" }), {
+    description:
+      message`The data directory of a remaining controller, which must be stopped. With --from, the directory to create (default: ./sluice-data).`,
+  })),
+  lost: optional(option("--lost", valueOf("NODES", parseIds), {
+    description: message`The controllers that are permanently lost. Without this option nothing is changed.`,
+  })),
+  from: optional(option("--from", string({ metavar: "URL" }), {
+    description:
+      message`Rebuild the cluster from its remote storage alone: s3://BUCKET/PREFIX or file:///FOLDER, as in remote.storage.url.`,
+  })),
+  cluster: optional(option("--cluster", string({ metavar: "ID" }), {
+    description: message`With --from: the cluster id, if several clusters use the same storage.`,
+  })),
+  nodeId: optional(option("--node-id", integer({ metavar: "N", min: 0 }), {
+    description:
+      message`With --from: the id of the first node (default: the lowest id that the cluster had).`,
+  })),
+};
+
+export type RecoverOptions = ValuesOf<typeof flags & typeof storeFlags>;
+
+export const recoverCommand = defineCommand({
+  options: flags,
+  section: { title: "Remote storage", options: storeFlags },
+  description:
+    message`Recovers a cluster that has permanently lost most of its controllers, from the data directory of a remaining one. Without --lost it only shows the state of that controller. With --lost it makes that controller the only voter; the others then rejoin. Metadata that only the lost controllers had is lost, so use this as a last resort. If all data directories are lost, --from creates a new one from the cluster's remote storage and reports what is missing.`,
+  examples: [
+    ["sluice cluster recover /var/lib/sluice", "Show the state of this controller and the next steps"],
+    ["sluice cluster recover /var/lib/sluice --lost 2,3", "Recover without controllers 2 and 3"],
+    ["sluice cluster recover /var/lib/sluice --from s3://archive/kafka", "Rebuild from the bucket alone"],
+  ],
+  async run(options, context) {
+    const { directory, lost, from, cluster, nodeId, config, set } = options;
+    if (from !== undefined) {
+      if (lost !== undefined) throw new UsageError("--lost and --from cannot be used together");
+      return await (await import("./rebuild.ts")).rebuildCluster({ ...options, from }, context);
+    }
+    if ([cluster, nodeId, config, set[0]].some((one) => one !== undefined)) {
+      throw new UsageError("--cluster, --node-id, --config and --set require --from URL");
+    }
+    if (directory === undefined) {
+      throw new UsageError("expected the data directory of a controller, or --from URL");
+    }
+    return await whileStopped(context, [directory], () => showOrRecover({ directory, lost }, context));
+  },
+});
+
+async function showOrRecover(
+  { directory, lost }: { readonly directory: string; readonly lost: readonly number[] | undefined },
+  context: CliContext,
+): Promise<number> {
+  const { platform } = context;
+  const remains = await readRemains(platform, directory, silentLogger);
+  const { meta, isVoter, others, endOffset, endEpoch } = remains;
+  const ids = others.map(({ id }) => id).join();
+  await print(
+    context,
+    `Controller ${meta.nodeId} of cluster ${meta.clusterId} has metadata up to offset ${endOffset} of ` +
+      `epoch ${endEpoch}.\n` +
+      `The ${isVoter ? "other voters" : "voters"} are ${ids || "none"}.\n`,
+  );
+  if (isVoter && others.length === 0) {
+    throw new CommandError(`controller ${meta.nodeId} is already the only voter: start it`);
+  }
+  if (lost === undefined) {
+    await print(
+      context,
+      "Run this on every remaining controller, and continue with the one that has the highest epoch, then " +
+        "the highest offset.\n" +
+        "Changes that only the lost controllers had are lost: the latest topics, configs and leaders. To " +
+        "make this controller the only voter:\n" +
+        `  sluice cluster recover ${shellWord(directory)} --lost ${ids}\n`,
+    );
+    return ExitCode.DONE;
+  }
+  await checkLost(context, remains, lost);
+  await voteAlone(platform, directory, silentLogger);
+  await print(
+    context,
+    `Controller ${meta.nodeId} is now the only voter. Start it first, then the other remaining ` +
+      "controllers.\n" +
+      `Never start ${lost.join()} again with the old data.\n`,
+  );
+  return ExitCode.DONE;
+}
+
+/** The lost controllers must be named, must be enough to stop the cluster, and must not answer. */
+async function checkLost(
+  { platform: { network } }: CliContext,
+  remains: Remains,
+  lost: readonly number[],
+): Promise<void> {
+  const { others } = remains;
+  const strangers = lost.filter((id) => !others.some((voter) => voter.id === id));
+  if (strangers.length > 0) {
+    throw new UsageError(
+      `--lost: ${strangers.join()} is not a voter; expected one or more of ` +
+        `${others.map(({ id }) => id).join()}`,
+    );
+  }
+  if (!isMajorityLost(remains, lost)) {
+    throw new CommandError(
+      'the remaining controllers can still elect a leader: start them, then run "sluice cluster quorum ' +
+        'remove NODE"',
+    );
+  }
+  for (const { id, endpoints: [endpoint] } of others) {
+    if (!lost.includes(id) || endpoint === undefined) continue;
+    const connection = await network.connect(endpoint, { timeoutMs: 2_000 }).catch(() => null);
+    if (connection === null) continue;
+    connection.close();
+    throw new CommandError(
+      `controller ${id} is not lost: a process is listening at ${formatAddress(endpoint)}`,
+    );
+  }
+}

@@ -1,0 +1,121 @@
+/** `sluice context list | set | use | remove`: clusters under names of their own. */
+
+import { ClientConfig } from "../../config/client_config.ts";
+import { formatProperties, parseProperties } from "../../config/sources/properties_file.ts";
+import { UsageError } from "../../core/errors.ts";
+import { formatAddress } from "../../platform/network/address.ts";
+import type { AccessOptions } from "../shared/connection/access_flags.ts";
+import { defineCommand } from "../command.ts";
+import { connectionFlags, withClientConfig } from "../shared/connection/connect.ts";
+import {
+  contextFile,
+  contextNames,
+  currentContext,
+  mustExist,
+  useContext,
+} from "../shared/connection/context_files.ts";
+import type { CliContext } from "../context.ts";
+import { readTextFile } from "../shared/terminal/files.ts";
+import { forgetBrokers } from "../shared/connection/met_brokers.ts";
+import { argument, message, string } from "../shared/values/options.ts";
+import { outputFlags, printResult } from "../shared/terminal/output.ts";
+import { hasPassword, readPassword } from "../shared/connection/password.ts";
+
+const name = argument(string({ metavar: "CONTEXT" }));
+
+function settingsOf(context: CliContext, name: string): Map<string, string> {
+  return parseProperties(readTextFile(context.platform.disk, contextFile(name, context)));
+}
+
+export const listCommand = defineCommand({
+  sharedOptions: outputFlags,
+  description: message`Lists the saved contexts, and marks the one in use.`,
+  examples: [["sluice context list", "Show the saved contexts"]],
+  async run(_options, context) {
+    const current = currentContext(context);
+    const found = contextNames(context).map((name) => ({
+      name,
+      isCurrent: name === current,
+      bootstrap: settingsOf(context, name).get("bootstrap.servers") ?? "",
+    }));
+    await printResult(context, found, {
+      "": (one) => one.isCurrent ? "*" : "",
+      CONTEXT: (one) => one.name,
+      BROKERS: (one) => one.bootstrap,
+    });
+  },
+});
+
+/** The connection flags in a form that holds in every directory, with the password if there is one. */
+async function keptSettings(options: AccessOptions, context: CliContext): Promise<Map<string, string>> {
+  const { clientSettings } = await import("../shared/connection/access.ts");
+  const settings = clientSettings(options, context);
+  // Throws for values that no command could use.
+  new ClientConfig(settings);
+  for (const name of ["ssl.keystore.location", "ssl.truststore.location"]) {
+    const path = settings.get(name);
+    if (path) settings.set(name, context.process.absolutePath(path));
+  }
+  const { user } = options;
+  if (user === undefined) return settings;
+  const { jaasOfUser, placeOfPassword } = await import("../shared/connection/login.ts");
+  const place = placeOfPassword(user, options);
+  if (!hasPassword(place, context)) return settings;
+  return settings.set("sasl.jaas.config", jaasOfUser(user, await readPassword(place, context)));
+}
+
+export const setCommand = defineCommand({
+  options: { name },
+  sharedOptions: connectionFlags,
+  description:
+    message`Saves the addresses of a cluster and your credentials under a name, and makes it the current context. Only you can read the file. The password is saved if it came from --password-file or SLUICE_PASSWORD; otherwise each command prompts for it.`,
+  examples: [
+    [
+      "sluice context set production -b kafka-1:9092 --config my.properties",
+      "A cluster with client configs from a file",
+    ],
+    [
+      "sluice context set trial -b kafka-2:9092 --user bob --password-file bob.txt",
+      "A cluster with a user and password",
+    ],
+  ],
+  async run(options, context) {
+    const copied = options.context === undefined
+      ? options
+      : (await withClientConfig(options, context)).options;
+    const settings = await keptSettings(copied, context);
+    if (options.bootstrap !== undefined) {
+      settings.set("bootstrap.servers", options.bootstrap.map(formatAddress).join());
+    }
+    if (!settings.has("bootstrap.servers")) {
+      throw new UsageError("missing cluster address; expected --bootstrap, or bootstrap.servers in --config");
+    }
+    context.process.writeOwnFile(contextFile(options.name, context), formatProperties(settings));
+    forgetBrokers(options.name, context);
+    useContext(options.name, context);
+  },
+});
+
+export const useCommand = defineCommand({
+  options: { name },
+  description: message`Switches the current context. --bootstrap and SLUICE_BOOTSTRAP override it.`,
+  examples: [["sluice context use production", "Send all later commands to this cluster"]],
+  run({ name }, context) {
+    mustExist(name, context);
+    useContext(name, context);
+    return Promise.resolve();
+  },
+});
+
+export const removeCommand = defineCommand({
+  options: { name },
+  description: message`Removes a saved context. The cluster itself does not change.`,
+  examples: [["sluice context remove old", "Delete a context and its file"]],
+  run(options, context) {
+    mustExist(options.name, context);
+    context.platform.disk.remove(contextFile(options.name, context));
+    forgetBrokers(options.name, context);
+    if (currentContext(context) === options.name) useContext("", context);
+    return Promise.resolve();
+  },
+});

@@ -1,0 +1,106 @@
+/**
+ * Builds the connection settings of a command from all its sources: a file with Kafka's client configs, single
+ * configs on the command line, and short flags for the most common ones.
+ */
+
+import { ClientConfig, type ClientConfigName, isSecretConfig } from "../../../config/client_config.ts";
+import { parseProperties, withoutQuotes } from "../../../config/sources/properties_file.ts";
+import { messageOf, UsageError } from "../../../core/errors.ts";
+import type { Network } from "../../../platform/network/network.ts";
+import { secureNetwork } from "../../../platform/network/secure_network.ts";
+import { type SslConfigs, tlsMaterial } from "../../../security/ssl_configs.ts";
+import { pemContent } from "../../../security/certificates/key_store.ts";
+import type { AccessOptions } from "./access_flags.ts";
+import type { ClientLogin } from "../../../security/sasl/client_login.ts";
+import { jaasOfUser, loginOf } from "./login.ts";
+import { type CliContext, sayLine } from "../../context.ts";
+import { readTextFile } from "../terminal/files.ts";
+
+/** The settings of a client. */
+export interface Access {
+  /** Uses TLS where the cluster requires it. */
+  readonly network: Network;
+  /** Null when no login is needed. */
+  readonly login: ClientLogin | null;
+  /** Whether brokers see a certificate of this client. */
+  readonly hasCertificate: boolean;
+  /** The value of `bootstrap.servers`; null when it is not set. */
+  readonly bootstrap: readonly string[] | null;
+}
+
+/** Parses the connection settings. Throws {@link UsageError}, which names the setting and contains no secret. */
+export async function accessOf(options: AccessOptions, context: CliContext): Promise<Access> {
+  const { platform } = context;
+  const config = await clientConfig(options, context);
+  const bootstrap = config.get("bootstrap.servers");
+  const protocol = protocolOf(config);
+  const isEncrypted = protocol.endsWith("SSL");
+  const login = protocol.startsWith("SASL_") ? await loginOf(config, options, context, isEncrypted) : null;
+  if (!isEncrypted) {
+    return { network: platform.network, login, bootstrap, hasCertificate: false };
+  }
+  if (platform.tls === undefined) {
+    throw new UsageError("security.protocol: TLS is not supported on this platform");
+  }
+  const configs: SslConfigs = {
+    get: (name) => config.get(name as ClientConfigName) as never,
+    readFile: (path) => platform.disk.readFile(path),
+  };
+  const material = await tlsMaterial(configs);
+  const tls = await platform.tls.context(material);
+  const side = { context: tls, checksHost: config.get("ssl.endpoint.identification.algorithm") !== "" };
+  const network = secureNetwork(platform.network, () => side);
+  return { network, login, bootstrap, hasCertificate: material.chain !== null };
+}
+
+async function clientConfig(options: AccessOptions, context: CliContext): Promise<ClientConfig> {
+  const config = new ClientConfig(clientSettings(options, context));
+  const file = options.clientConfig;
+  for (const warning of file === undefined ? [] : fileSettings(file, context).warnings) {
+    await sayLine(context, `${file}: ${warning}`);
+  }
+  if (config.unused.length > 0) {
+    await sayLine(
+      context,
+      `${options.clientConfig ?? "--set"}: not used by this command: ${config.unused.join(", ")}`,
+    );
+  }
+  return config;
+}
+
+/** The settings as Kafka's client configs. Single configs override the file, and flags override both. */
+export function clientSettings(options: AccessOptions, context: CliContext): Map<string, string> {
+  const { clientConfig: file, set, ca, cert, user } = options;
+  const flags: [string, string][] = [];
+  if (ca !== undefined) flags.push(["ssl.truststore.location", ca]);
+  if (cert !== undefined) flags.push(["ssl.keystore.location", cert]);
+  if (cert !== undefined && ca === undefined && holdsAuthority(cert, context)) {
+    flags.push(["ssl.truststore.location", cert]);
+  }
+  if (user !== undefined) flags.push(["sasl.jaas.config", jaasOfUser(user)]);
+  const all = [...file === undefined ? [] : fileSettings(file, context).entries, ...set, ...flags];
+  return new Map(all.filter(([name]) => options.isOwnConfig?.(name) !== true));
+}
+
+/** Whether a file has more than the certificate of its key, as those of `sluice certificate` do. */
+function holdsAuthority(path: string, { platform: { disk } }: CliContext): boolean {
+  return disk.exists(path) && pemContent(readTextFile(disk, path)).certificates.length > 1;
+}
+
+function fileSettings(path: string, { platform }: CliContext) {
+  try {
+    return withoutQuotes(parseProperties(readTextFile(platform.disk, path)), isSecretConfig);
+  } catch (error) {
+    throw new UsageError(`the client configs of ${path} cannot be read: ${messageOf(error)}`);
+  }
+}
+
+/** A certificate or an authority implies TLS, and a user name implies a login, so no other flag is needed. */
+function protocolOf(config: ClientConfig): string {
+  if (config.has("security.protocol")) return config.get("security.protocol").toUpperCase();
+  const stores = ["ssl.truststore.location", "ssl.truststore.certificates", "ssl.keystore.location"] as const;
+  const hasTls = config.isMskIam || stores.some((name) => config.has(name));
+  const logins = ["sasl.jaas.config", "sasl.oauthbearer.token.command"] as const;
+  if (!config.isMskIam && !logins.some((name) => config.has(name))) return hasTls ? "SSL" : "PLAINTEXT";
+  return hasTls ? "SASL_SSL" : "SASL_PLAINTEXT";
+}

@@ -1,0 +1,237 @@
+/** The flags and the connection of every command that talks to a cluster. */
+
+import { Cluster, type ClusterOptions } from "../../../client/cluster.ts";
+import { UnreachableError } from "../../../client/errors.ts";
+import { UsageError } from "../../../core/errors.ts";
+import type { Logger } from "../../../core/logger.ts";
+import { VERSION } from "../../../core/version.ts";
+import { formatAddress, parseAddresses } from "../../../platform/network/address.ts";
+import { type Address, NetworkError } from "../../../platform/network/network.ts";
+import type { Access } from "./access.ts";
+import { accessFlags, accessFlagsOfTopics } from "./access_flags.ts";
+import type { ValuesOf } from "../../command.ts";
+import { type CliContext, ExitCode, sayLine, steer, WIPE_LINE } from "../../context.ts";
+import { CommandError } from "../../exit.ts";
+import { duration, message, option, optional, string, valueOf, withDefault } from "../values/options.ts";
+import { outputFlags } from "../terminal/output.ts";
+
+const DEFAULT_BOOTSTRAP: readonly Address[] = [{ host: "127.0.0.1", port: 9092 }];
+/** How long brokers may be unreachable before a command gives up, in milliseconds. */
+const CONNECT_TIMEOUT_MS = 3_000;
+/** Shorter ones are hardly meant. */
+const SHORT_TIMEOUT_MS = 100;
+const REQUEST_TIMEOUT_MS = 30_000;
+
+function timeoutFlag(name: `--${string}`) {
+  const description = message`Timeout for reaching a broker, such as 500ms or 1m (default: 3s).`;
+  return withDefault(option(name, duration, { description }), CONNECT_TIMEOUT_MS);
+}
+
+const placeFlags = {
+  context: optional(option("--context", string({ metavar: "CONTEXT" }), {
+    description:
+      message`Use a saved context for this command. Default: SLUICE_CONTEXT, or the context in use.`,
+  })),
+  bootstrap: optional(
+    option("-b", "--bootstrap", valueOf("HOST:PORT,...", parseAddresses), {
+      description:
+        message`Bootstrap brokers; one reachable broker is enough. Default: SLUICE_BOOTSTRAP, or 127.0.0.1:9092.`,
+    }),
+  ),
+  timeout: timeoutFlag("--timeout"),
+};
+
+export const connectionFlags = { ...placeFlags, ...accessFlags };
+
+/** The same for a command whose --timeout has another meaning. */
+export function connectionFlagsWithTimeout(name: `--${string}`) {
+  return { ...connectionFlags, timeout: timeoutFlag(name) };
+}
+
+/** The flags of commands that print what a cluster has. */
+export const resultFlags = { ...connectionFlags, ...outputFlags };
+/** The same for commands whose --config is that of a topic. */
+export const connectionFlagsOfTopics = { ...placeFlags, ...accessFlagsOfTopics };
+
+export type ConnectionOptions = ValuesOf<typeof connectionFlags>;
+
+function bootstrapOf(
+  options: ConnectionOptions,
+  configured: readonly string[] | null,
+  { process }: CliContext,
+): readonly Address[] {
+  if (options.bootstrap !== undefined) return options.bootstrap;
+  if (configured !== null) return parseAddresses(configured.join());
+  const variable = process.env("SLUICE_BOOTSTRAP") ?? "";
+  if (variable === "") return DEFAULT_BOOTSTRAP;
+  try {
+    return parseAddresses(variable);
+  } catch (error) {
+    throw error instanceof UsageError ? new UsageError(`SLUICE_BOOTSTRAP: ${error.message}`) : error;
+  }
+}
+
+/** Without such options, the module that parses them is not loaded. */
+async function accessFor(options: ConnectionOptions, context: CliContext): Promise<Access> {
+  const { clientConfig, set, ca, cert, user } = options;
+  if (set.length === 0 && [clientConfig, ca, cert, user].every((one) => one === undefined)) {
+    return { network: context.platform.network, login: null, bootstrap: null, hasCertificate: false };
+  }
+  const { accessOf } = await import("./access.ts");
+  return await accessOf(options, context);
+}
+
+/** Adds the file of client configs to the options: that of SLUICE_CLIENT_CONFIG, or of the context in use. */
+export async function withClientConfig<O extends ConnectionOptions>(options: O, context: CliContext) {
+  const { process } = context;
+  if (options.context !== undefined) {
+    const inUse = (await contextInUse(context, options.context))!;
+    if (options.clientConfig && options.clientConfig !== inUse.clientConfig) {
+      throw new UsageError("--context and --config cannot be used together; use --set for single configs");
+    }
+    // The brokers that the context remembers may be others than those of --bootstrap.
+    return {
+      options: { ...options, clientConfig: inUse.clientConfig },
+      inUse: options.bootstrap ? null : inUse,
+    };
+  }
+  const clientConfig = options.clientConfig ?? (process.env("SLUICE_CLIENT_CONFIG") || undefined);
+  const isNamed = (options.bootstrap ?? clientConfig) !== undefined || process.env("SLUICE_BOOTSTRAP");
+  const inUse = isNamed ? null : await contextInUse(context);
+  // Scripts give an empty --config for no file.
+  return { options: { ...options, clientConfig: (clientConfig ?? inUse?.clientConfig) || undefined }, inUse };
+}
+
+async function contextInUse(context: CliContext, chosen?: string) {
+  const { contextFile, currentContext, mustExist } = await import("./context_files.ts");
+  const name = chosen ?? currentContext(context);
+  if (name === null) return null;
+  if (chosen !== undefined) mustExist(name, context);
+  const { metBrokers, rememberBrokers } = await import("./met_brokers.ts");
+  return {
+    name,
+    clientConfig: contextFile(name, context),
+    met: metBrokers(name, context),
+    remember: (cluster: Cluster) => rememberBrokers(name, cluster, context),
+  };
+}
+
+/** The client options that the flags, the environment and the context in use give. It does not connect. */
+export async function clientOf(given: ConnectionOptions, context: CliContext) {
+  const { options, inUse } = await withClientConfig(given, context);
+  const access = await accessFor(options, context);
+  const bootstrap = bootstrapOf(options, access.bootstrap, context);
+  const client: ClusterOptions = {
+    ...context.platform,
+    network: access.network,
+    login: access.login,
+    logger: personLogger(context),
+    bootstrap,
+    met: inUse?.met ?? null,
+    clientId: "sluice-cli",
+    softwareVersion: VERSION,
+    requestTimeoutMs: REQUEST_TIMEOUT_MS,
+    connectTimeoutMs: options.timeout,
+  };
+  return { client, access, inUse };
+}
+
+/** Connects to a cluster for as long as `use` takes. Being unreachable becomes an error with the addresses in it. */
+export async function withCluster<T>(
+  given: ConnectionOptions,
+  context: CliContext,
+  use: (cluster: Cluster) => Promise<T>,
+): Promise<T> {
+  const { client, access, inUse } = await clientOf(given, context);
+  const cluster = new Cluster(client);
+  try {
+    return await use(cluster);
+  } catch (thrown) {
+    const error = unreachedBroker(thrown, cluster) ?? thrown;
+    if (!(error instanceof UnreachableError)) throw error;
+    throw new CommandError(
+      [
+        ...(error.brokerId === null
+          ? [
+            ...nobodyThere(client.bootstrap, error, access),
+            ...inUse === null ? [] : contextHint(inUse.name),
+          ]
+          : wronglyAdvertised(error)),
+        ...shortTimeoutHint(given.timeout),
+      ],
+      ExitCode.UNREACHABLE,
+    );
+  } finally {
+    inUse?.remember(cluster);
+    cluster.close();
+  }
+}
+
+/** The error of a command that could not connect to one of the cluster's brokers; null for other errors. */
+function unreachedBroker(error: unknown, { brokers }: Cluster): UnreachableError | null {
+  if (!(error instanceof NetworkError)) return null;
+  for (const [id, address] of brokers) {
+    if (error.message.startsWith(`connect to ${formatAddress(address)}:`)) {
+      return new UnreachableError(error.message, id);
+    }
+  }
+  return null;
+}
+
+function nobodyThere(
+  bootstrap: readonly Address[],
+  { message }: UnreachableError,
+  { hasCertificate }: Access,
+): string[] {
+  const places = bootstrap.map(formatAddress).join(", ");
+  const hint = /\bTLS\b/.test(message)
+    ? `Use "--ca FILE" for the CA of the brokers' certificates, and "--cert FILE" for your own ` +
+      "certificate and key."
+    : hasCertificate &&
+        /\b(closed the connection without a response|connection reset by peer)\b/.test(message)
+    ? "Do the brokers accept your certificate? It may have expired, or be signed by a CA that they do " +
+      "not trust."
+    : /\bno response within\b/.test(message)
+    ? "Is this the Kafka port (9092 by default)? HTTP uses a different port."
+    : /\bclosed the connection\b/.test(message)
+    ? 'Does the cluster require authentication? Log in with "--user NAME".'
+    : 'Is a broker running there? Set another address with "--bootstrap HOST:PORT" or SLUICE_BOOTSTRAP.';
+  return [`no broker can be reached at ${places} (${message})`, hint];
+}
+
+/** A user who has chosen a context long ago may expect the cluster on this machine. */
+function contextHint(name: string): string[] {
+  return [
+    `The context "${name}" is in use: "sluice context use NAME" chooses another, and "sluice context remove ${name}" ` +
+    "goes back to 127.0.0.1:9092.",
+  ];
+}
+
+/** Kafka's tools take plain numbers for seconds where ours are milliseconds. */
+function shortTimeoutHint(timeoutMs: number): string[] {
+  if (timeoutMs >= SHORT_TIMEOUT_MS) return [];
+  const seconds = `${Math.max(1, timeoutMs)}s`;
+  return [`The --timeout of ${timeoutMs} ms expired; for seconds, write "--timeout ${seconds}".`];
+}
+
+/** The cluster answered, but not the broker that it sent us to: the trap of containers and port-forwards. */
+function wronglyAdvertised({ brokerId, message }: UnreachableError): string[] {
+  return [
+    `broker ${brokerId} cannot be reached at its advertised address (${message})`,
+    'Is that address reachable from here? Change it with "sluice broker --advertise HOST:PORT".',
+  ];
+}
+
+/** Reports temporary problems on standard error, without repeating the same one. */
+export function personLogger(context: CliContext): Logger {
+  let last = "";
+  const tell = (message: string, fields: Parameters<Logger["warn"]>[1] = {}) => {
+    const text = [message, fields["reason"]].filter((part) => part !== undefined).join(": ");
+    if (text === last) return;
+    last = text;
+    // Progress may stand in the line.
+    steer(context.process.stderr, WIPE_LINE).then(() => sayLine(context, text)).catch(() => {});
+  };
+  const logger: Logger = { debug() {}, info() {}, warn: tell, error: tell, with: () => logger };
+  return logger;
+}

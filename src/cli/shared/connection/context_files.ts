@@ -1,0 +1,65 @@
+/**
+ * The clusters that a person has named: for each a file of Kafka's client configs that only its owner reads, and one
+ * that names the cluster in use.
+ */
+
+import { decodeUtf8 } from "../../../core/bytes/bytes.ts";
+import { UsageError } from "../../../core/errors.ts";
+import type { CliContext } from "../../context.ts";
+
+const SUFFIX = ".properties";
+const CURRENT = "current";
+
+/** Where the files are: `$XDG_CONFIG_HOME/sluice`, or the same place below the home directory. */
+function contextDirectory({ process }: CliContext): string | null {
+  const base = process.env("XDG_CONFIG_HOME") || process.env("APPDATA");
+  if (base) return `${base}/sluice`;
+  const home = process.env("HOME");
+  return home ? `${home}/.config/sluice` : null;
+}
+
+/** The file of a context. Throws {@link UsageError} for names that are none. */
+export function contextFile(name: string, context: CliContext): string {
+  if (!/^[\w][\w.-]{0,99}$/.test(name)) {
+    throw new UsageError(`invalid context name "${name}"; expected letters, digits, ".", "_" and "-"`);
+  }
+  const directory = contextDirectory(context);
+  if (directory === null) throw new UsageError("cannot store contexts: HOME is not set");
+  return `${directory}/${name}${SUFFIX}`;
+}
+
+/** The names of all contexts. */
+export function contextNames(context: CliContext): string[] {
+  const directory = contextDirectory(context);
+  if (directory === null || !context.platform.disk.exists(directory)) return [];
+  return context.platform.disk.list(directory)
+    .filter(({ name }) => name.endsWith(SUFFIX))
+    .map(({ name }) => name.slice(0, -SUFFIX.length));
+}
+
+/** Throws {@link UsageError} for an unknown context. */
+export function mustExist(name: string, context: CliContext): void {
+  if (context.platform.disk.exists(contextFile(name, context))) return;
+  const known = contextNames(context);
+  throw new UsageError(
+    `unknown context "${name}"; ` +
+      (known.length === 0 ? "none is set" : `there are ${known.join(", ")}`),
+  );
+}
+
+/** The context in use: that of SLUICE_CONTEXT, or the one that was chosen last; null for none. */
+export function currentContext(context: CliContext): string | null {
+  const named = context.process.env("SLUICE_CONTEXT");
+  if (named) return named;
+  const directory = contextDirectory(context);
+  const path = `${directory}/${CURRENT}`;
+  const { disk } = context.platform;
+  if (directory === null || !disk.exists(path)) return null;
+  const bytes = disk.readFile(path);
+  return decodeUtf8(bytes, 0, bytes.length).trim() || null;
+}
+
+/** Notes which context is in use. */
+export function useContext(name: string, context: CliContext): void {
+  context.process.writeOwnFile(`${contextDirectory(context)}/${CURRENT}`, `${name}\n`);
+}

@@ -1,0 +1,93 @@
+/** How a command logs in: by Kafka's client configs, or by a name and a password that is in no argument. */
+
+import type { ClientConfig } from "../../../config/client_config.ts";
+import { UsageError } from "../../../core/errors.ts";
+import type { ClientLogin } from "../../../security/sasl/client_login.ts";
+import { type JaasEntry, parseJaas } from "../../../security/sasl/jaas.ts";
+import { configuredLogin, passwordOf } from "../../../security/sasl/login_choice.ts";
+import { isSaslMechanism, SASL_MECHANISMS } from "../../../security/sasl/mechanisms.ts";
+import { bearerLogin } from "../../../security/sasl/oauth/oauth_login.ts";
+import { OfferedLogin } from "../../../security/sasl/offered_login.ts";
+import type { AccessOptions } from "./access_flags.ts";
+import type { CliContext } from "../../context.ts";
+import { type PasswordPlace, readPassword } from "./password.ts";
+
+/** The JAAS line of a user. {@link loginOf} asks for a missing password. */
+export function jaasOfUser(user: string, password?: string): string {
+  const quoted = (text: string) => `"${text.replace(/["\\]/g, "\\$&")}"`;
+  const secret = password === undefined ? "" : ` password=${quoted(password)}`;
+  return `org.apache.kafka.common.security.scram.ScramLoginModule required username=${
+    quoted(user)
+  }${secret};`;
+}
+
+/** Where the password of a user may be. */
+export function placeOfPassword(user: string, { passwordFile }: AccessOptions): PasswordPlace {
+  const question = `Password of ${user}: `;
+  return { file: passwordFile, flag: "--password-file", variable: "SLUICE_PASSWORD", question };
+}
+
+/**
+ * The login for a cluster that requires one. `isEncrypted` when the connection uses TLS. Throws {@link UsageError}
+ * when no user is given.
+ */
+export async function loginOf(
+  config: ClientConfig,
+  options: AccessOptions,
+  context: CliContext,
+  isEncrypted: boolean,
+): Promise<ClientLogin> {
+  const { platform } = context;
+  if (config.isMskIam) return (await import("./msk_login.ts")).mskLogin(config, context);
+  const mechanism = config.has("sasl.mechanism") ? config.get("sasl.mechanism") : null;
+  const command = config.get("sasl.oauthbearer.token.command");
+  if (command !== null) {
+    if ((mechanism ?? "OAUTHBEARER") !== "OAUTHBEARER" || options.user !== undefined) {
+      throw new UsageError(
+        "sasl.oauthbearer.token.command requires the mechanism OAUTHBEARER, and no --user",
+      );
+    }
+    const { outputOf } = await import("../../../platform/adapters/shell_output.ts");
+    return bearerLogin(() => outputOf(command), platform);
+  }
+  const jaas = await jaasWithPassword(config, options, context);
+  const who = passwordOf(jaas);
+  if (mechanism === null && who !== null) return new OfferedLogin(who, { platform, isEncrypted });
+  const tokens = {
+    url: config.get("sasl.oauthbearer.token.endpoint.url"),
+    clientId: config.get("sasl.oauthbearer.client.credentials.client.id"),
+    clientSecret: config.get("sasl.oauthbearer.client.credentials.client.secret"),
+    scope: config.get("sasl.oauthbearer.scope"),
+  };
+  const login = mechanism === null ? null : configuredLogin(mechanism, jaas, { tokens, platform });
+  if (login !== null) return login;
+  if (mechanism !== null && !isSaslMechanism(mechanism)) {
+    throw new UsageError(
+      `sasl.mechanism: unsupported mechanism "${mechanism}"; expected one of ${SASL_MECHANISMS.join(", ")}`,
+    );
+  }
+  throw new UsageError(
+    "the cluster requires authentication; expected --user NAME, or sasl.jaas.config with the credentials " +
+      `for ${mechanism ?? "its mechanism"}`,
+  );
+}
+
+/** Passwords that were read, by their users: a command may log in at brokers and at a schema registry. */
+const knownPasswords = new WeakMap<CliContext["process"], Map<string, string>>();
+
+/** The JAAS line; a missing password is asked for once in a command. */
+export async function jaasWithPassword(
+  config: ClientConfig,
+  options: AccessOptions,
+  context: CliContext,
+): Promise<JaasEntry | null> {
+  const text = config.get("sasl.jaas.config");
+  if (text === null) return null;
+  const jaas = parseJaas(text, "sasl.jaas.config");
+  const user = jaas.options.get("username");
+  if (user === undefined || jaas.options.has("password")) return jaas;
+  const known = knownPasswords.get(context.process) ?? new Map<string, string>();
+  const password = known.get(user) ?? await readPassword(placeOfPassword(user, options), context);
+  knownPasswords.set(context.process, known.set(user, password));
+  return { ...jaas, options: new Map([...jaas.options, ["password", password]]) };
+}

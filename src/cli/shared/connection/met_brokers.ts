@@ -1,0 +1,53 @@
+/**
+ * The addresses of all brokers that a context has seen, so that the cluster is found when the configured brokers are
+ * gone.
+ */
+
+import type { Cluster, MetBrokers } from "../../../client/cluster.ts";
+import { decodeUtf8 } from "../../../core/bytes/bytes.ts";
+import { formatAddress, parseAddress } from "../../../platform/network/address.ts";
+import type { CliContext } from "../../context.ts";
+import { contextFile } from "./context_files.ts";
+
+/** The most addresses to remember. */
+const MAX_BROKERS = 20;
+
+/** One line: the cluster's id, and its brokers as --bootstrap takes them. */
+function fileOf(name: string, context: CliContext): string {
+  return contextFile(name, context).replace(/\.properties$/, ".brokers");
+}
+
+/** The brokers that the last command in this context met; null when there are none, or the file is damaged. */
+export function metBrokers(name: string, context: CliContext): MetBrokers | null {
+  const { disk } = context.platform;
+  const path = fileOf(name, context);
+  try {
+    if (!disk.exists(path)) return null;
+    const bytes = disk.readFile(path);
+    const [clusterId, brokers] = decodeUtf8(bytes, 0, bytes.length).trim().split(" ");
+    if (!clusterId || !brokers) return null;
+    return { clusterId, brokers: brokers.split(",").slice(0, MAX_BROKERS).map((one) => parseAddress(one)) };
+  } catch {
+    return null;
+  }
+}
+
+/** Remembers the brokers that a command has met. */
+export function rememberBrokers(name: string, { clusterId, brokers }: Cluster, context: CliContext): void {
+  if (clusterId === null || brokers.size === 0) return;
+  const places = [...brokers.values()].slice(0, MAX_BROKERS).map(formatAddress).sort();
+  const before = metBrokers(name, context);
+  if (before?.clusterId === clusterId && before.brokers.map(formatAddress).join() === places.join()) return;
+  try {
+    context.process.writeOwnFile(fileOf(name, context), `${clusterId} ${places.join()}\n`);
+  } catch {
+    // A home that cannot be written to is no reason for a command to fail.
+  }
+}
+
+/** Forgets them: the context is another cluster now, or gone. */
+export function forgetBrokers(name: string, context: CliContext): void {
+  const { disk } = context.platform;
+  const path = fileOf(name, context);
+  if (disk.exists(path)) disk.remove(path);
+}

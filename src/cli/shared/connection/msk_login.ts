@@ -1,0 +1,59 @@
+/** The IAM login of Amazon MSK: OAUTHBEARER with a token that is a signed URL. Nothing is sent to that URL. */
+
+import { toBase64 } from "../../../core/bytes/base64.ts";
+import { awsSettings } from "../../../config/sources/aws_variables.ts";
+import { BrokerConfig } from "../../../config/broker_config.ts";
+import type { ClientConfig } from "../../../config/client_config.ts";
+import { UsageError } from "../../../core/errors.ts";
+import { encodeUtf8 } from "../../../core/bytes/utf8.ts";
+import { VERSION } from "../../../core/version.ts";
+import { credentialSources } from "../../../tier/cluster/store_settings.ts";
+import type { ClientLogin } from "../../../security/sasl/client_login.ts";
+import { parseJaas } from "../../../security/sasl/jaas.ts";
+import { bearerLogin } from "../../../security/sasl/oauth/oauth_login.ts";
+import { CredentialFinder } from "../../../tier/s3/credentials.ts";
+import { encodeQuery, presignedUrl, type SigningOptions } from "../../../tier/s3/signature.ts";
+import type { CliContext } from "../../context.ts";
+
+/** The longest lifetime that MSK accepts. */
+const LIFETIME_SECONDS = 900;
+/** The region in the name of a broker. */
+const BROKER_NAME = /\.kafka(?:-serverless)?\.([a-z0-9-]+)\.amazonaws\.com(?:\.cn)?$/i;
+
+export function mskToken(options: SigningOptions): string {
+  const url = new URL(`https://kafka.${options.region}.amazonaws.com/?Action=kafka-cluster:Connect`);
+  const signed = presignedUrl(url, { ...options, service: "kafka-cluster", seconds: LIFETIME_SECONDS });
+  const token = toBase64(encodeUtf8(`${signed}&${encodeQuery([["User-Agent", `sluice/${VERSION}`]])}`));
+  return token.replaceAll("+", "-").replaceAll("/", "_").replaceAll("=", "");
+}
+
+/** Credentials come from the sources of AWS's tools. Throws {@link UsageError} for unsupported JAAS options. */
+export function mskLogin(config: ClientConfig, { platform, process }: CliContext): ClientLogin {
+  const { aws } = platform;
+  if (aws === undefined) throw new UsageError("the IAM login of MSK is not supported on this platform");
+  const settings = BrokerConfig.of(Object.fromEntries(awsSettings(process.environment())));
+  const profile = profileOf(config);
+  const sources = {
+    ...credentialSources(settings),
+    ...profile !== undefined && { profile, given: null, webIdentity: null },
+  };
+  const finder = new CredentialFinder(sources, { ...platform, aws, logger: null, purpose: "Amazon MSK" });
+  return bearerLogin(async (server) => {
+    const region = BROKER_NAME.exec(server?.host ?? "")?.[1] ?? settings.get("remote.storage.region") ??
+      (await finder.profile())?.region;
+    if (region === undefined) throw new Error("the name of the broker has no region of AWS; set AWS_REGION");
+    return mskToken({ credentials: await finder.find(), region, nowMs: platform.clock.wallMs() });
+  }, platform);
+}
+
+/** The profile that the JAAS line names. Other options would choose another identity, so they are not ignored. */
+function profileOf(config: ClientConfig): string | undefined {
+  const jaas = config.get("sasl.jaas.config");
+  const options = jaas === null ? new Map<string, string>() : parseJaas(jaas, "sasl.jaas.config").options;
+  const other = [...options.keys()].find((name) => name !== "awsProfileName");
+  if (other === undefined) return options.get("awsProfileName");
+  throw new UsageError(
+    `sasl.jaas.config: unsupported option ${other} for the IAM login; expected awsProfileName, whose profile may ` +
+      "have a role_arn",
+  );
+}

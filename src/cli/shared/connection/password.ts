@@ -1,0 +1,96 @@
+/**
+ * Reads a password from a file, an environment variable or the terminal. There is no flag for the password itself,
+ * because all users of the machine can see the command line.
+ */
+
+import { messageOf, UsageError } from "../../../core/errors.ts";
+import { savedText } from "../../../core/text/text_file.ts";
+import type { InputStream } from "../../../platform/process.ts";
+import { type CliContext, ExitCode, say } from "../../context.ts";
+import { CommandError } from "../../exit.ts";
+
+/** Where a password may be. */
+export interface PasswordPlace {
+  /** Its first line is the password; "-" is standard input. */
+  readonly file: string | undefined;
+  readonly flag: string;
+  readonly variable: string;
+  /** The question on the terminal. */
+  readonly question: string;
+}
+
+/** Whether a password is given, so that no question is needed. */
+export function hasPassword({ file, variable }: PasswordPlace, { process }: CliContext): boolean {
+  return file !== undefined || Boolean(process.env(variable));
+}
+
+/** Throws {@link UsageError} when there is no password and no terminal to ask. */
+export async function readPassword(place: PasswordPlace, context: CliContext): Promise<string> {
+  const { process } = context;
+  const password = place.file !== undefined
+    ? await fromFile(place.file, context)
+    : process.env(place.variable) || await ask(place, context);
+  if (password === "") throw new UsageError("the password is empty");
+  return password;
+}
+
+async function fromFile(file: string, { platform, process }: CliContext): Promise<string> {
+  const name = file === "-" ? "standard input" : file;
+  try {
+    const bytes = file === "-" ? await readLine(process.stdin) : platform.disk.readFile(file);
+    return savedText(name, bytes).split(/\r\n?|\n/, 1)[0]!;
+  } catch (error) {
+    throw new UsageError(`the password cannot be read from ${name}: ${messageOf(error)}`);
+  }
+}
+
+/** Reads a line and nothing after it: another password or records may follow. */
+export async function readLine(stdin: InputStream): Promise<Uint8Array> {
+  const byte = new Uint8Array(1);
+  const line: number[] = [];
+  while (await stdin.read(byte) > 0 && byte[0] !== 10) {
+    if (line.push(byte[0]!) > MAX_BYTES) throw new UsageError(`it is longer than ${MAX_BYTES} bytes`);
+  }
+  return new Uint8Array(line);
+}
+
+async function ask({ question, flag, variable }: PasswordPlace, context: CliContext): Promise<string> {
+  const { stdin } = context.process;
+  if (!stdin.isTerminal || stdin.setRaw === undefined) {
+    throw new UsageError(
+      `missing password, and no terminal for a prompt; expected ${flag} FILE or ${variable}`,
+    );
+  }
+  await say(context, question);
+  stdin.setRaw(true);
+  try {
+    return await readKeys(stdin);
+  } finally {
+    stdin.setRaw(false);
+    await say(context, "\n");
+  }
+}
+
+const BACKSPACES = new Set([8, 127]);
+const CTRL_C = 3;
+const CTRL_D = 4;
+const MAX_BYTES = 4096;
+
+/** Reads up to the end of a line, as keys come from a terminal. */
+async function readKeys(stdin: InputStream): Promise<string> {
+  const key = new Uint8Array(1);
+  let typed: number[] = [];
+  while (await stdin.read(key) > 0) {
+    const [code] = key as unknown as [number];
+    if (code === 10 || code === 13 || code === CTRL_D) break;
+    if (code === CTRL_C) throw new CommandError("interrupted", ExitCode.FAILED);
+    // A character of several bytes goes as a whole.
+    if (BACKSPACES.has(code)) {
+      typed = [...new TextDecoder().decode(new Uint8Array(typed))].slice(0, -1)
+        .flatMap((sign) => [...new TextEncoder().encode(sign)]);
+    } else if (typed.push(code) > MAX_BYTES) {
+      throw new UsageError(`the password is longer than ${MAX_BYTES} bytes`);
+    }
+  }
+  return new TextDecoder().decode(new Uint8Array(typed));
+}

@@ -1,0 +1,29 @@
+/** The way to a cluster's remote storage, for commands that read it without the cluster. */
+
+import { storeSettings } from "../../../tier/cluster/store_settings.ts";
+import type { ObjectStore } from "../../../tier/store/object_store.ts";
+import { openStore } from "../../../tier/store/open_store.ts";
+import { loadFlags } from "../node/settings.ts";
+import type { ValuesOf } from "../../command.ts";
+import type { CliContext } from "../../context.ts";
+import { message, multiple, option, optional, pair, string } from "../values/options.ts";
+
+export const storeFlags = {
+  config: optional(option("--config", string({ metavar: "FILE" }), {
+    description: message`A broker config file with the settings to access the bucket.`,
+  })),
+  set: multiple(option("--set", pair, {
+    description:
+      message`Set a config to access the bucket, such as remote.storage.endpoint=https://HOST. May be repeated. As for brokers, credentials come from AWS_ variables or the profiles in ~/.aws.`,
+  })),
+};
+
+/** Opens the store at `s3://BUCKET/PREFIX` or `file:///FOLDER`. Throws `UsageError` for other places. */
+export async function openStoreAt(
+  url: string,
+  { config: file, set }: ValuesOf<typeof storeFlags>,
+  context: CliContext,
+): Promise<ObjectStore> {
+  const { config } = await loadFlags([...set, ["remote.storage.url", url]], file, context);
+  return await openStore({ url, ...storeSettings(config) }, context.platform);
+}

@@ -1,0 +1,122 @@
+/** What commands read from a file or from standard input. */
+
+import { ByteWriter, textOf } from "../../../core/bytes/bytes.ts";
+import { UsageError } from "../../../core/errors.ts";
+import { isFields, parseExact } from "../../../core/text/exact_json.ts";
+import { notJson } from "../../../core/text/text_file.ts";
+import type { CliContext } from "../../context.ts";
+import { message, option, optional, string } from "../values/options.ts";
+import { jsonLines } from "../records/json_lines.ts";
+import { type ByteSource, chunksOf, type Line, TOO_LONG } from "../records/lines.ts";
+
+export const fileFlag = optional(option("-f", "--file", string({ metavar: "FILE" }), {
+  description: message`Read a file instead of standard input.`,
+}));
+
+export interface Source extends ByteSource {
+  /** How much of it was read, from 0 to 1; null when its end is not known. */
+  part(): number | null;
+  close(): void;
+}
+
+/** Opens a file, or standard input for "-" and without a name. */
+export function openSource(file: string | undefined, { process, platform }: CliContext): Source {
+  if (file === undefined || file === "-") {
+    return { read: (target) => process.stdin.read(target), part: () => null, close: () => {} };
+  }
+  const open = platform.disk.open(file, { readOnly: true });
+  let position = 0;
+  return {
+    async read(target) {
+      const count = await open.read(target, position);
+      position += count;
+      return count;
+    },
+    part: () => open.size > 0 ? Math.min(1, position / open.size) : null,
+    close: () => open.close(),
+  };
+}
+
+/** All of a file, or of standard input for "-" and without a name. Throws {@link UsageError} for more than `maxBytes`. */
+export async function readAll(
+  file: string | undefined,
+  context: CliContext,
+  maxBytes: number,
+): Promise<Uint8Array> {
+  const source = openSource(file, context);
+  try {
+    const bytes = await bytesOf(source, maxBytes);
+    if (bytes === TOO_LONG) throw new UsageError(`the input exceeds the limit of ${maxBytes} bytes`);
+    return bytes;
+  } finally {
+    source.close();
+  }
+}
+
+/** All bytes of a source, unless it has more than `maxBytes`. */
+export async function bytesOf(source: ByteSource, maxBytes: number): Promise<Uint8Array | typeof TOO_LONG> {
+  const writer = new ByteWriter(4_096);
+  for await (const chunk of chunksOf(source)) {
+    writer.writeRaw(chunk);
+    if (writer.length > maxBytes) return TOO_LONG;
+  }
+  return writer.toBytes();
+}
+
+/** Longer input is something else. */
+const MAX_LINE_BYTES = 16 * 1024 * 1024;
+const MAX_OBJECTS = 2_000_000;
+
+/** How the objects of an import are read. */
+export interface ImportFormat<T> {
+  /** The name of one of them: "schema". */
+  readonly what: string;
+  /** The names of the fields that each needs, for an error. */
+  readonly fields: string;
+  /** Null when a field is missing or wrong. */
+  parse(fields: Readonly<Record<string, unknown>>): T | null;
+}
+
+/** Reads what an export has printed: JSON objects. Throws {@link UsageError} for everything else. */
+export async function readImport<T>(
+  file: string | undefined,
+  context: CliContext,
+  { what, fields, parse }: ImportFormat<T>,
+): Promise<T[]> {
+  const source = openSource(file, context);
+  const lines = jsonLines(source, MAX_LINE_BYTES);
+  const found: T[] = [];
+  let number = 0;
+  try {
+    while (await lines.fill()) {
+      for (let line = lines.next(); line !== undefined; line = lines.next()) {
+        const where = `${lines.unit} ${++number}`;
+        const value = jsonIn(line, where);
+        if (value === undefined) continue;
+        const one = isFields(value) ? parse(value) : null;
+        if (one === null) throw new UsageError(`${where}: expected an object with ${fields}`);
+        if (found.push(one) > MAX_OBJECTS) {
+          throw new UsageError(`the input has more than ${MAX_OBJECTS} lines`);
+        }
+      }
+    }
+  } finally {
+    source.close();
+  }
+  if (found.length === 0) throw new UsageError(`there is no ${what} in the input`);
+  return found;
+}
+
+/** Undefined for an empty line. */
+function jsonIn(line: Line, where: string): unknown {
+  if (line instanceof UsageError) throw new UsageError(`${where}: ${line.message}`);
+  if (line === TOO_LONG) throw new UsageError(`${where} has more than ${MAX_LINE_BYTES} bytes`);
+  const text = textOf(line);
+  if (text === null) throw new UsageError(`${where} is not UTF-8`);
+  if (text.trim() === "") return undefined;
+  try {
+    return parseExact(text);
+  } catch (error) {
+    throw new UsageError(`${where}: ${notJson(text, error)}`);
+  }
+}

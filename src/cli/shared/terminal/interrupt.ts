@@ -1,0 +1,50 @@
+/** Handles Ctrl-C: the first asks a command to stop, the second ends it at once. A closed terminal only asks. */
+
+import { type CliContext, ExitCode } from "../../context.ts";
+
+export interface Interrupts {
+  /** Whether the command was asked to stop. */
+  readonly asked: boolean;
+  /** The result of `work`, or undefined as soon as the command is asked to stop. One at a time. */
+  orAsked<T>(work: Promise<T>): Promise<T | undefined>;
+  /** Asks the command to stop, as a first signal does. */
+  ask(): void;
+  /** Stops listening. */
+  release(): void;
+}
+
+/**
+ * Calls `onAsked` when the user (SIGINT), the system (SIGTERM) or a closed terminal (SIGHUP) asks the command to
+ * stop. A command under nohup(1) survives its terminal.
+ */
+export function listenForInterrupts({ process }: CliContext, onAsked: () => void = () => {}): Interrupts {
+  let asked = false;
+  let stopWaiting = () => {};
+  const ask = () => {
+    if (asked) return;
+    asked = true;
+    stopWaiting();
+    onAsked();
+  };
+  const askOrExit = () => {
+    if (asked) process.exit(ExitCode.INTERRUPTED);
+    ask();
+  };
+  const releases = [process.onSignal("SIGINT", askOrExit), process.onSignal("SIGTERM", askOrExit)];
+  // It may come from the terminal and from the shell: the second is no hurry.
+  if (!process.outlivesTerminal) releases.push(process.onSignal("SIGHUP", ask));
+  return {
+    get asked() {
+      return asked;
+    },
+    orAsked<T>(work: Promise<T>) {
+      return new Promise<T | undefined>((resolve, reject) => {
+        if (asked) resolve(undefined);
+        stopWaiting = () => resolve(undefined);
+        work.then(resolve, reject);
+      });
+    },
+    ask,
+    release: () => releases.forEach((release) => release()),
+  };
+}

@@ -1,0 +1,30 @@
+/** Shows the progress of long work: one line on standard error that is overwritten. */
+
+import { every } from "../../../platform/time/every.ts";
+import { visible } from "../../../core/text/visible.ts";
+import { type CliContext, steer, WIPE_LINE } from "../../context.ts";
+
+const EVERY_MS = 500;
+
+export interface Progress {
+  /** Wipes the line away. */
+  stop(): Promise<void>;
+}
+
+/** Shows the result of `describe` twice a second when standard error is a terminal. */
+export function showProgress(context: CliContext, describe: () => string): Progress {
+  const { stderr } = context.process;
+  if (!stderr.isTerminal) return { stop: () => Promise.resolve() };
+  let shown = false;
+  const timer = every(context.platform.timers, EVERY_MS, () => {
+    const width = (stderr.columns() ?? 80) - 1;
+    shown = true;
+    steer(stderr, WIPE_LINE + visible(describe()).slice(0, width)).catch(() => {});
+  });
+  return {
+    async stop() {
+      timer.cancel();
+      if (shown) await steer(stderr, WIPE_LINE);
+    },
+  };
+}

@@ -1,0 +1,32 @@
+/** Configs as people write them: `7d` and `10MiB` become the plain values that brokers take. */
+
+import { misspelling, plainValue } from "../../../config/sources/human_values.ts";
+import { definitionIn, type Table } from "../../../config/table.ts";
+import { CommandError } from "../../exit.ts";
+import { parsePair } from "./options.ts";
+
+/**
+ * Checks the name of a config. Unknown names are left to the broker, which may be newer; a name that looks like a
+ * typing error throws {@link CommandError}, like a refusal by the broker.
+ */
+export function configName(name: string, table: Table): string {
+  const near = misspelling(name, table);
+  if (near !== null) throw new CommandError(`${name}: unknown config; did you mean ${near}?`);
+  return name;
+}
+
+/** `KEY=VALUE`. */
+export function parseConfig(text: string, table: Table): readonly [string, string] {
+  const [name, value] = parsePair(text);
+  const definition = definitionIn(table, configName(name, table));
+  return [name, definition === undefined ? value : plainValue(name, definition, value)];
+}
+
+/** The configs by name. Throws {@link CommandError} for a name that is given twice, as brokers refuse it. */
+export function distinctConfigs(
+  pairs: readonly (readonly [name: string, value: string | null])[],
+): Record<string, string | null> {
+  const twice = pairs.find(([name], index) => pairs.findIndex(([other]) => other === name) < index);
+  if (twice !== undefined) throw new CommandError(`the config ${twice[0]} is given twice`);
+  return Object.fromEntries(pairs);
+}

@@ -1,0 +1,64 @@
+/** What options and arguments are made of: the parts of the command-line library that commands use, and our own. */
+
+import { type Message, message, text as textTerm } from "@optique/core/message";
+import { multiple, withDefault } from "@optique/core/modifiers";
+import type { NonEmptyString } from "@optique/core/nonempty";
+import { argument, flag } from "@optique/core/primitives";
+import type { OptionName } from "@optique/core/usage";
+import type { ValueParser } from "@optique/core/valueparser";
+import { parseDuration } from "../../../config/units.ts";
+import { messageOf, UsageError } from "../../../core/errors.ts";
+import { parseAddress } from "../../../platform/network/address.ts";
+
+export { type Message, message } from "@optique/core/message";
+export { multiple, optional, withDefault } from "@optique/core/modifiers";
+export { argument, option } from "@optique/core/primitives";
+export { choice, integer, string } from "@optique/core/valueparser";
+
+/** A value that `parse` makes of a word; it throws {@link UsageError} to refuse one. */
+export function valueOf<T>(metavar: NonEmptyString, parse: (text: string) => T): ValueParser<"sync", T> {
+  return {
+    mode: "sync",
+    metavar,
+    // Only parsers that ask questions use it.
+    placeholder: undefined as T,
+    format: String,
+    parse(input) {
+      try {
+        return { success: true, value: parse(input) };
+      } catch (error) {
+        if (!(error instanceof UsageError)) throw error;
+        return { success: false, error: message`${textTerm(messageOf(error))}` };
+      }
+    },
+  };
+}
+
+/** `KEY=VALUE`; the value may be empty and may hold further signs of equality. */
+export function parsePair(text: string): readonly [string, string] {
+  const at = text.indexOf("=");
+  if (at < 1) throw new UsageError(`invalid setting "${text}"; expected KEY=VALUE`);
+  return [text.slice(0, at), text.slice(at + 1)];
+}
+
+/** `500ms`, `3s`, `1m`, or plain milliseconds. */
+function parseMs(text: string): number {
+  const ms = /^\d{1,12}$/.test(text) ? Number(text) : parseDuration(text);
+  if (ms === null) throw new UsageError(`invalid duration "${text}"; expected one such as 500ms, 3s or 1m`);
+  return ms;
+}
+
+export const duration = valueOf("DURATION", parseMs);
+export const address = valueOf("HOST:PORT", parseAddress);
+export const pair = valueOf("KEY=VALUE", parsePair);
+
+/** At least one argument; `tooFew` says what is wanted. */
+export function someArguments<T>(parser: ValueParser<"sync", T>, tooFew: Message) {
+  return multiple(argument(parser), { min: 1, errors: { tooFew } });
+}
+
+/** An option without a value: whether it is given. */
+export function toggle(names: OptionName | readonly [OptionName, OptionName], description: Message) {
+  const [name, ...others] = [names].flat();
+  return withDefault(flag(name!, ...others, { description }), false);
+}

@@ -1,0 +1,61 @@
+/** The partitions of topics that a command is about. */
+
+import { listTopics } from "../../../client/admin/topics.ts";
+import type { Cluster } from "../../../client/cluster.ts";
+import type { TopicPartition } from "../../../client/leaders.ts";
+import { messageOf, UsageError } from "../../../core/errors.ts";
+import { CommandError } from "../../exit.ts";
+
+/**
+ * The topics, with those that match in place of each pattern: a regular expression that begins with `^`, or a name
+ * with `*` or `?`. Throws
+ * {@link CommandError} when there are none, unless they may come later.
+ */
+export async function matchingTopics(
+  cluster: Cluster,
+  wanted: readonly string[],
+  { mayCome = false } = {},
+): Promise<string[]> {
+  if (!wanted.some(isPattern)) return [...wanted];
+  const names = (await listTopics(cluster)).filter((one) => !one.isInternal).map((one) => one.name);
+  return wanted.flatMap((text) => {
+    if (!isPattern(text)) return [text];
+    const found = names.filter(matcherOf(text));
+    if (found.length === 0 && !mayCome) throw new CommandError(`no topic matches "${text}"`);
+    return found;
+  });
+}
+
+export const isPattern = (text: string) => /^\^|[*?]/.test(text);
+
+/** The test for the names that a pattern or a plain name stands for. Throws {@link UsageError}. */
+export function matcherOf(text: string): (name: string) => boolean {
+  const ofWildcards = () => text.replace(/[^\w*?-]/g, "\\$&").replace(/\*+/g, ".*").replaceAll("?", ".");
+  try {
+    const pattern = new RegExp(text.startsWith("^") ? text : `^${ofWildcards()}$`);
+    return (name) => pattern.test(name);
+  } catch (error) {
+    throw new UsageError(`invalid regular expression "${text}": ${messageOf(error)}`);
+  }
+}
+
+/** All partitions of the topics, or only those with the numbers `only` when there are any. */
+export async function chosenPartitions(
+  cluster: Cluster,
+  topics: readonly string[],
+  only: readonly number[],
+): Promise<TopicPartition[]> {
+  const chosen: TopicPartition[] = [];
+  for (const topic of new Set(topics)) {
+    const { partitions } = await cluster.topic(topic);
+    const last = partitions.length - 1;
+    for (const wanted of only) {
+      if (wanted > last) {
+        throw new CommandError(`topic "${topic}" has no partition ${wanted}; its last one is ${last}`);
+      }
+    }
+    const indexes = only.length > 0 ? new Set(only) : partitions.map((one) => one.index);
+    for (const partition of indexes) chosen.push({ topic, partition });
+  }
+  return chosen;
+}

@@ -1,0 +1,50 @@
+/** Positions in a log, in readable form. */
+
+import type { Position } from "../../../client/consumer/positions.ts";
+import { parseDuration } from "../../../config/units.ts";
+import { UsageError } from "../../../core/errors.ts";
+import { parseLong } from "../../../core/bytes/long.ts";
+import { parseMoment } from "../../../core/text/moment.ts";
+import { valueOf } from "./options.ts";
+
+/** A position, or a time relative to now. */
+export type RelativePosition = Position | { readonly at: "ago"; readonly ms: number };
+
+/** {@link positionOf}; throws {@link UsageError} for a text that is no position. */
+export function parsePosition(text: string): RelativePosition {
+  const position = positionOf(text);
+  if (position !== null) return position;
+  throw new UsageError(
+    `invalid position "${text}"; expected start, end, an offset, -N for N records before the end, a time ` +
+      "such as 2026-01-31T12:00:00Z, or -15m for a time before now",
+  );
+}
+
+/**
+ * `start`, `end`, an offset, `-N` records or `-15m` before the end or now, or a time; one in milliseconds is `@MS`, or
+ * `s@MS` as in kcat. Null for everything else.
+ */
+export function positionOf(text: string): RelativePosition | null {
+  if (text === "start" || text === "beginning" || text === "earliest") return { at: "start" };
+  if (text === "end" || text === "latest") return { at: "end" };
+  const number = parseLong(text);
+  if (number !== null) {
+    const value = Number(number);
+    return text.startsWith("-") ? { at: "tail", count: -value } : { at: "offset", offset: value };
+  }
+  if (text.startsWith("-")) {
+    const ms = parseDuration(text.slice(1));
+    if (ms !== null) return { at: "ago", ms };
+  }
+  const time = text.replace(/^s?@/, "");
+  const isMs = time !== text && /^\d+$/.test(time);
+  const timestampMs = isMs ? parseLong(time) : parseMoment(time);
+  return timestampMs === null ? null : { at: "time", timestampMs };
+}
+
+export const position = valueOf("POSITION", parsePosition);
+
+/** The position, with a time before now made a time. */
+export function absolutePosition(position: RelativePosition, nowMs: number): Position {
+  return position.at === "ago" ? { at: "time", timestampMs: nowMs - position.ms } : position;
+}

@@ -1,0 +1,38 @@
+/** `sluice stream pause`, `resume` and `remove`. */
+
+import { pauseProgram, removeProgram, resumeProgram } from "../../../admin/programs.ts";
+import { type Command, defineCommand } from "../../command.ts";
+import { connectionFlags } from "../../shared/connection/connect.ts";
+import { argument, message, string } from "../../shared/values/options.ts";
+import { withDeployments } from "./deploy.ts";
+
+function changeCommand(
+  change: typeof pauseProgram,
+  { description, examples }: Pick<Command, "description" | "examples">,
+): Command {
+  return defineCommand({
+    options: { name: argument(string({ metavar: "PROGRAM" })) },
+    sharedOptions: connectionFlags,
+    description,
+    examples,
+    async run(options, context) {
+      await withDeployments(options, context, (cluster) => change.run(cluster, { program: options.name }));
+    },
+  });
+}
+
+export const pauseCommand = changeCommand(pauseProgram, {
+  description: message`Stops a deployed program on all brokers until it is resumed. Its offsets are kept.`,
+  examples: [["sluice stream pause orders", "Pause a program"]],
+});
+
+export const resumeCommand = changeCommand(resumeProgram, {
+  description: message`Resumes a paused program from its committed offsets.`,
+  examples: [["sluice stream resume orders", "Resume a program"]],
+});
+
+export const removeCommand = changeCommand(removeProgram, {
+  description:
+    message`Stops a deployed program on all brokers and removes it. Its group and topics are kept, so it resumes if you deploy it again.`,
+  examples: [["sluice stream remove orders", "Remove a program from the cluster"]],
+});

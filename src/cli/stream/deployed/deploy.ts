@@ -1,0 +1,136 @@
+/** Gives a program to the cluster, and waits until a broker runs it. */
+
+import { join } from "node:path";
+import type { Cluster } from "../../../client/cluster.ts";
+import { UsageError } from "../../../core/errors.ts";
+import { PROGRAMS_TOPIC } from "../../../protocol/records/stream_programs.ts";
+import { deployment, type ProgramFlags } from "../../../stream/deploy/programs.ts";
+import { MAX_PROGRAM_BYTES, ProgramsReader, storePrograms } from "../../../stream/deploy/topic.ts";
+import { topologyOf } from "../../../stream/graph/subtopologies.ts";
+import { withCluster } from "../../shared/connection/connect.ts";
+import { type CliContext, tell } from "../../context.ts";
+import { CommandError } from "../../exit.ts";
+import type { DeployOptions } from "./deploy_command.ts";
+import { withStreamConfig } from "../instance.ts";
+import { loadProgram, programText } from "../load_program.ts";
+import { applicationIdOf } from "../run.ts";
+
+/** How long to wait for the first broker, in milliseconds. */
+const START_TIMEOUT_MS = 30_000;
+const FOLLOW_MS = 500;
+/** How long to wait for the topic of programs, and how often to look for it, in milliseconds. */
+const TOPIC_TIMEOUT_MS = 2_000;
+const TOPIC_INTERVAL_MS = 100;
+
+export async function deployProgram(given: DeployOptions, context: CliContext): Promise<void> {
+  const { options, settings } = await withStreamConfig(given, context);
+  const { file } = options;
+  const name = applicationIdOf(options.name, file, "--name");
+  const text = await programText(file, context);
+  const bytes = new TextEncoder().encode(text).length;
+  if (bytes > MAX_PROGRAM_BYTES) {
+    throw new UsageError(
+      `"${file}" is ${bytes} bytes of JavaScript including its imports; expected at most ` +
+        `${MAX_PROGRAM_BYTES}`,
+    );
+  }
+  await check(text, { file, name }, context);
+  await withDeployments(options, context, async (cluster) => {
+    const version = await storePrograms(cluster, deployment(name, text, flagsOf(options, settings)));
+    await untilStarted(cluster, { name, version }, context);
+  });
+}
+
+/** Runs what declares the streams once, so that most errors show before anything is deployed. */
+async function check(
+  text: string,
+  { file, name }: { readonly file: string; readonly name: string },
+  context: CliContext,
+): Promise<void> {
+  const folder = context.process.makeTemporaryDirectory("sluice-stream-");
+  try {
+    const code = join(folder, `${name}.mjs`);
+    context.process.writeOwnFile(code, text);
+    topologyOf(await loadProgram(file, context, code), name);
+  } finally {
+    context.platform.disk.remove(folder);
+  }
+}
+
+/** Like {@link withCluster}, for a cluster that runs programs. A broker that has just started may need a moment. */
+export async function withDeployments<T>(
+  options: Parameters<typeof withCluster>[0],
+  context: CliContext,
+  use: (cluster: Cluster) => Promise<T>,
+): Promise<T> {
+  const { clock, timers } = context.platform;
+  return await withCluster(options, context, async (cluster) => {
+    const deadlineMs = clock.monotonicMs() + TOPIC_TIMEOUT_MS;
+    for (;;) {
+      await cluster.refresh([PROGRAMS_TOPIC]);
+      if (cluster.known(PROGRAMS_TOPIC) !== undefined) return await use(cluster);
+      if (clock.monotonicMs() > deadlineMs) break;
+      await timers.sleep(TOPIC_INTERVAL_MS);
+    }
+    throw new CommandError([
+      `this cluster does not run deployed programs: topic ${PROGRAMS_TOPIC} is missing, or you are not ` +
+      "authorized to see it",
+      "Brokers with stream.deploy.enable=true in their configs create it.",
+    ]);
+  });
+}
+
+/** A broker joins each flag and its value with "=", and gives a flag without a value alone. */
+function flagsOf(options: DeployOptions, settings: readonly (readonly [string, string])[]): ProgramFlags {
+  const ms = (time: number | undefined) => time === undefined ? undefined : `${time}ms`;
+  const flags = Object.entries({
+    guarantee: options.guarantee,
+    "commit-interval": ms(options.commitInterval),
+    "session-timeout": ms(options.sessionTimeout),
+    "idle-timeout": ms(options.idleTimeout),
+    "standby-replicas": options.standbyReplicas?.toString(),
+    "dead-letter-topic": options.deadLetterTopic,
+    "late-topic": options.lateTopic,
+    "accept-state-changes": options.acceptStateChanges ? "" : undefined,
+    registry: options.registry,
+  }).filter(([, value]) => value !== undefined);
+  return Object.fromEntries([...flags, ...settings.map(([name, value]) => [`set=${name}`, value])]);
+}
+
+async function untilStarted(
+  cluster: Cluster,
+  { name, version }: { readonly name: string; readonly version: number },
+  context: CliContext,
+): Promise<void> {
+  const { clock } = context.platform;
+  const reader = new ProgramsReader(cluster);
+  const deadlineMs = clock.monotonicMs() + START_TIMEOUT_MS;
+  let starting: number | null = null;
+  while (clock.monotonicMs() < deadlineMs) {
+    const program = (await reader.read(FOLLOW_MS)).get(name);
+    for (const [brokerId, instance] of program?.instances ?? []) {
+      if (instance.version !== version) continue;
+      if (instance.state === "starting") {
+        starting = brokerId;
+        continue;
+      }
+      if (instance.state === "failing") {
+        throw new CommandError([
+          `${name} is deployed, but fails on broker ${brokerId}: ${instance.reason}`,
+          `The broker will retry; see "sluice stream logs ${name}".`,
+        ]);
+      }
+      return await tell(context, `${name}: runs on broker ${brokerId}`);
+    }
+  }
+  if (starting !== null) {
+    throw new CommandError([
+      `${name} is deployed, but broker ${starting} has not started it within ${START_TIMEOUT_MS / 1_000} s`,
+      'Check its status with "sluice stream list".',
+    ]);
+  }
+  throw new CommandError([
+    `${name} is deployed, but no broker has started it within ${START_TIMEOUT_MS / 1_000} s`,
+    "Is stream.deploy.enable=true set on any broker?",
+  ]);
+}

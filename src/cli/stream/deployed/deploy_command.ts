@@ -1,0 +1,29 @@
+/** `sluice stream deploy`: its flags. */
+
+import { defineCommand, type ValuesOf } from "../../command.ts";
+import { connectionFlags, type ConnectionOptions } from "../../shared/connection/connect.ts";
+import { argument, message, option, optional, string } from "../../shared/values/options.ts";
+import { programFlags } from "../run_command.ts";
+
+const flags = {
+  file: argument(string({ metavar: "FILE" })),
+  name: optional(option("--name", string({ metavar: "NAME" }), {
+    description:
+      message`The name of the program in the cluster, which is also its application id. Default: the file name without its extension.`,
+  })),
+  ...programFlags,
+};
+
+export type DeployOptions = ValuesOf<typeof flags> & ConnectionOptions;
+
+export const deployCommand = defineCommand({
+  options: flags,
+  sharedOptions: connectionFlags,
+  description:
+    message`Deploys a TypeScript stream program and its imports to the cluster. The brokers run it and share the work. Deploying it again replaces it.`,
+  examples: [
+    ["sluice stream deploy orders.ts", "Run orders.ts on the cluster"],
+    ["sluice stream deploy orders.ts --name orders-eu", "Run it under another name"],
+  ],
+  run: async (options, context) => await (await import("./deploy.ts")).deployProgram(options, context),
+});

@@ -1,0 +1,71 @@
+/** `sluice stream logs`. */
+
+import { programLogs } from "../../../admin/programs.ts";
+import { defineCommand } from "../../command.ts";
+import { connectionFlags } from "../../shared/connection/connect.ts";
+import { complain, print } from "../../context.ts";
+import { listenForInterrupts } from "../../shared/terminal/interrupt.ts";
+import {
+  argument,
+  integer,
+  message,
+  option,
+  string,
+  toggle,
+  withDefault,
+} from "../../shared/values/options.ts";
+import { withDeployments } from "./deploy.ts";
+
+/** How often --follow checks for new lines, in milliseconds. */
+const FOLLOW_MS = 200;
+
+export const logsCommand = defineCommand({
+  options: {
+    name: argument(string({ metavar: "PROGRAM" })),
+    last: withDefault(
+      option("-n", "--last", integer({ metavar: "N", min: 0 }), {
+        description: message`The number of existing lines to print (default: 100).`,
+      }),
+      100,
+    ),
+    follow: toggle(["-f", "--follow"], message`Keep printing new lines until Ctrl-C.`),
+  },
+  sharedOptions: connectionFlags,
+  description:
+    message`Prints the standard output, standard error and exit reasons of a deployed program, from all brokers.`,
+  examples: [
+    ["sluice stream logs orders", "The last 100 lines"],
+    ["sluice stream logs orders -n 0 --follow", "Only new output"],
+  ],
+  async run(options, context) {
+    const { name, last, follow } = options;
+    await withDeployments(options, context, async (cluster) => {
+      let offset = 0;
+      const printLines = async (last: number) => {
+        const { lines, nextOffset } = await programLogs.run(cluster, { program: name, last, offset });
+        offset = nextOffset;
+        const texts = lines.map((one) =>
+          `${new Date(one.timestamp).toISOString()} broker ${one.broker}: ${one.text}\n`
+        );
+        await print(context, texts.join(""));
+        return lines.length;
+      };
+      if (await printLines(last) === 0 && last > 0) {
+        await complain(
+          context,
+          `no logs found for "${name}"; "sluice stream list" shows the deployed programs`,
+        );
+      }
+      if (!follow) return;
+      const interrupts = listenForInterrupts(context);
+      try {
+        while (!interrupts.asked) {
+          await interrupts.orAsked(context.platform.timers.sleep(FOLLOW_MS));
+          if (!interrupts.asked) await interrupts.orAsked(printLines(Infinity));
+        }
+      } finally {
+        interrupts.release();
+      }
+    });
+  },
+});

@@ -1,0 +1,50 @@
+/** Reads and changes the quotas of clients. */
+
+import { describeClientQuotas } from "../../../protocol/messages/48_describe_client_quotas.ts";
+import { alterClientQuotas } from "../../../protocol/messages/49_alter_client_quotas.ts";
+import type { Cluster } from "../../cluster.ts";
+import { mustSucceed } from "../../errors.ts";
+import { callController } from "../call.ts";
+
+/** A part of a quota's entity; the name null is the default for all without a quota of their own. */
+export interface QuotaPart {
+  readonly entityType: string;
+  readonly entityName: string | null;
+}
+
+export interface ClientQuota {
+  readonly entity: readonly QuotaPart[];
+  readonly limits: Readonly<Record<string, number>>;
+}
+
+const MatchType = { EXACT: 0, DEFAULT: 1 } as const;
+
+/** The quotas whose entities have all of these parts. Throws `BrokerError`. */
+export async function listQuotas(cluster: Cluster, parts: readonly QuotaPart[]): Promise<ClientQuota[]> {
+  const answer = await cluster.sendToAny(describeClientQuotas, {
+    components: parts.map(({ entityType, entityName }) => ({
+      entityType,
+      matchType: entityName === null ? MatchType.DEFAULT : MatchType.EXACT,
+      match: entityName,
+    })),
+    strict: false,
+  });
+  mustSucceed("list quotas", answer);
+  return (answer.entries ?? []).map(({ entity, values }) => ({
+    entity,
+    limits: Object.fromEntries(values.map(({ key, value }) => [key, value])),
+  }));
+}
+
+/** Sets limits of one entity; null removes one. Throws `BrokerError`. */
+export async function alterQuota(
+  cluster: Cluster,
+  entity: readonly QuotaPart[],
+  limits: ReadonlyMap<string, number | null>,
+  { validateOnly = false } = {},
+): Promise<void> {
+  const ops = [...limits].map(([key, value]) => ({ key, value: value ?? 0, remove: value === null }));
+  const request = { entries: [{ entity, ops }], validateOnly };
+  const { entries } = await callController(cluster, alterClientQuotas, request);
+  mustSucceed("change quota", entries[0]!);
+}

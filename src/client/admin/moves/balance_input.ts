@@ -1,0 +1,58 @@
+/** Collects the input of the balance planner from a cluster. */
+
+import type { BalanceBroker, BalanceInput, BalancePartition } from "../../../placement/balance_plan.ts";
+import type { Cluster, TopicMetadata } from "../../cluster.ts";
+import { keyOf } from "../../group/topic_partitions.ts";
+import { cordonedBrokers } from "../brokers.ts";
+import { describeCluster, describeLogDirs, type ReplicaSize } from "../cluster.ts";
+import { listReassignments } from "./reassignments.ts";
+import { listTopics } from "../topics.ts";
+
+/** The input of the planner, and the facts that it was made from. */
+export interface BalanceFacts extends BalanceInput {
+  readonly topics: readonly TopicMetadata[];
+  readonly sizes: readonly ReplicaSize[];
+}
+
+/**
+ * Collects brokers, partitions, sizes and running moves. A partition that is moving counts with its future replicas.
+ */
+export async function balanceFacts(cluster: Cluster): Promise<BalanceFacts> {
+  const topics = await listTopics(cluster);
+  const [{ brokers }, moves, dirs] = await Promise.all([
+    describeCluster(cluster, { fenced: true }),
+    listReassignments(cluster),
+    describeLogDirs(cluster, null, { storage: true }),
+  ]);
+  const cordoned = await cordonedBrokers(cluster, brokers);
+  const sizes = dirs.flatMap((one) => one.replicas);
+  const moving = new Map(moves.map((one) => [keyOf(one), one]));
+  const stored = new Map(sizes.map((one) => [`${one.brokerId} ${keyOf(one)}`, one]));
+  return {
+    topics,
+    sizes,
+    brokers: brokers.map(({ id, rack, machine, isFenced }): BalanceBroker => ({
+      id,
+      rack,
+      host: machine,
+      // No replica may move to a broker that is being drained; the drain itself moves its replicas away.
+      isAlive: !isFenced && !cordoned.has(id),
+    })),
+    partitions: topics.flatMap(({ name, partitions }) =>
+      partitions.map(({ index, replicas, leaderId }): BalancePartition => {
+        const key = keyOf({ topic: name, partition: index });
+        const move = moving.get(key);
+        const leader = stored.get(`${leaderId} ${key}`);
+        const bytesPerSecond = leader?.storage?.bytesPerSecond ?? null;
+        return {
+          topic: name,
+          index,
+          replicas: move?.replicas.filter((id) => !move.removing.includes(id)) ?? replicas,
+          ...(leader === undefined ? {} : { sizeBytes: leader.sizeBytes }),
+          ...(bytesPerSecond === null ? {} : { bytesPerSecond }),
+          ...(move === undefined ? {} : { isFixed: true }),
+        };
+      })
+    ),
+  };
+}

@@ -1,0 +1,60 @@
+/** Moves of replicas between the log directories of their brokers (KIP-113). */
+
+import { alterReplicaLogDirs } from "../../../protocol/messages/34_alter_replica_log_dirs.ts";
+import type { Decoded } from "../../../protocol/schema.ts";
+import type { Cluster } from "../../cluster.ts";
+import { mustSucceed } from "../../errors.ts";
+import { requestTopics, type TopicPartition } from "../../leaders.ts";
+import type { Outcome } from "../call.ts";
+import { alterConfigs, ResourceType } from "../configs.ts";
+
+/** The wanted log directory of a replica. */
+export interface DirectoryWanted extends TopicPartition {
+  readonly brokerId: number;
+  /** One of the broker's `log.dirs`, as DescribeLogDirs names it. */
+  readonly directory: string;
+}
+
+/**
+ * Starts moves. A replica that does not exist yet will be created in the directory; its outcome is
+ * REPLICA_NOT_AVAILABLE. Outcomes are named `topic-partition`.
+ */
+export async function moveToDirectories(
+  cluster: Cluster,
+  wanted: readonly DirectoryWanted[],
+): Promise<Outcome[]> {
+  const outcomes: Outcome[] = [];
+  for (const [brokerId, ofBroker] of Map.groupBy(wanted, (one) => one.brokerId)) {
+    const dirs = [...Map.groupBy(ofBroker, (one) => one.directory)].map(([path, group]) => ({
+      path,
+      topics: requestTopics(group, ({ partition }) => partition),
+    }));
+    outcomes.push(...outcomesOfReplicas(await cluster.send(brokerId, alterReplicaLogDirs, { dirs })));
+  }
+  return outcomes;
+}
+
+/** The outcomes in a response, named `topic-partition`. */
+export function outcomesOfReplicas({ results }: Decoded<typeof alterReplicaLogDirs.response>): Outcome[] {
+  return results.flatMap(({ topicName, partitions }) =>
+    partitions.map(({ partitionIndex, errorCode }) => ({
+      name: `${topicName}-${partitionIndex}`,
+      errorCode,
+      errorMessage: null,
+    }))
+  );
+}
+
+/** Limits the bytes a second that each broker copies between its directories; null removes the limit. Throws `BrokerError`. */
+export async function throttleDirectories(
+  cluster: Cluster,
+  brokerIds: Iterable<number>,
+  bytesPerSecond: number | null,
+): Promise<void> {
+  const value = bytesPerSecond === null ? null : String(bytesPerSecond);
+  const change = { name: "replica.alter.log.dirs.io.max.bytes.per.second", value };
+  for (const id of new Set(brokerIds)) {
+    const broker = { type: ResourceType.BROKER, name: String(id) };
+    mustSucceed("set the throttle", await alterConfigs(cluster, broker, [change]));
+  }
+}

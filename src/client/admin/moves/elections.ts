@@ -1,0 +1,40 @@
+/** Requests elections of partition leaders (KIP-460). */
+
+import { electLeaders as electApi } from "../../../protocol/messages/43_elect_leaders.ts";
+import type { Cluster } from "../../cluster.ts";
+import { mustSucceed } from "../../errors.ts";
+import { partitionsByTopic, type TopicPartition } from "../../leaders.ts";
+import { callController, type Outcome } from "../call.ts";
+
+/**
+ * Preferred: the first replica, if it is in sync. Unclean: any live replica of a partition without a leader; records
+ * may be lost.
+ */
+export type ElectionKind = "preferred" | "unclean";
+
+/**
+ * Elects leaders of some partitions, or of all that need it. Outcomes are named `topic-partition`. Partitions that
+ * need no election have ELECTION_NOT_NEEDED, and are left out when all were requested.
+ */
+export async function electLeaders(
+  cluster: Cluster,
+  kind: ElectionKind,
+  places: readonly TopicPartition[] | null,
+): Promise<(Outcome & TopicPartition)[]> {
+  const request = {
+    electionType: kind === "preferred" ? 0 : 1,
+    topicPartitions: places && partitionsByTopic(places),
+    timeoutMs: cluster.options.requestTimeoutMs,
+  };
+  const response = await callController(cluster, electApi, request);
+  mustSucceed("elect leaders", response);
+  return response.replicaElectionResults.flatMap(({ topic, partitionResult }) =>
+    partitionResult.map(({ partitionId: partition, errorCode, errorMessage }) => ({
+      topic,
+      partition,
+      name: `${topic}-${partition}`,
+      errorCode,
+      errorMessage,
+    }))
+  );
+}

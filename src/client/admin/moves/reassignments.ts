@@ -1,0 +1,57 @@
+/** Moves of partitions to other brokers (KIP-455). */
+
+import { alterPartitionReassignments as alterApi } from "../../../protocol/messages/45_alter_partition_reassignments.ts";
+import { listPartitionReassignments as listApi } from "../../../protocol/messages/46_list_partition_reassignments.ts";
+import type { Cluster } from "../../cluster.ts";
+import { mustSucceed } from "../../errors.ts";
+import { comparePlaces, requestTopics, type TopicPartition } from "../../leaders.ts";
+import { callController, type Outcome } from "../call.ts";
+
+/** The wanted replicas of a partition: broker ids, the preferred leader first. Null cancels a running move. */
+export interface ReplicasWanted extends TopicPartition {
+  readonly replicas: readonly number[] | null;
+}
+
+/** A partition that is being reassigned. */
+export interface Reassignment extends TopicPartition {
+  /** All replicas during the move: those that stay, that are added and that are removed. */
+  readonly replicas: readonly number[];
+  readonly adding: readonly number[];
+  readonly removing: readonly number[];
+}
+
+/** Starts or cancels moves. Outcomes are named `topic-partition`, in the controller's order. */
+export async function alterReassignments(
+  cluster: Cluster,
+  wanted: readonly ReplicasWanted[],
+): Promise<Outcome[]> {
+  const request = {
+    timeoutMs: cluster.options.requestTimeoutMs,
+    topics: requestTopics(wanted, ({ partition, replicas }) => ({ partitionIndex: partition, replicas })),
+  };
+  const response = await callController(cluster, alterApi, request);
+  mustSucceed("reassign partitions", response);
+  return response.responses.flatMap(({ name, partitions }) =>
+    partitions.map(({ partitionIndex, errorCode, errorMessage }) => ({
+      name: `${name}-${partitionIndex}`,
+      errorCode,
+      errorMessage,
+    }))
+  );
+}
+
+/** The running moves, in the order of topics and partitions. */
+export async function listReassignments(cluster: Cluster): Promise<Reassignment[]> {
+  const request = { timeoutMs: cluster.options.requestTimeoutMs, topics: null };
+  const response = await callController(cluster, listApi, request);
+  mustSucceed("list reassignments", response);
+  return response.topics.flatMap(({ name, partitions }) =>
+    partitions.map((one): Reassignment => ({
+      topic: name,
+      partition: one.partitionIndex,
+      replicas: one.replicas,
+      adding: one.addingReplicas,
+      removing: one.removingReplicas,
+    }))
+  ).sort(comparePlaces);
+}

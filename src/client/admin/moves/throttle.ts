@@ -1,0 +1,86 @@
+/**
+ * Limits the speed of replica moves, with the configs of KIP-73 as kafka-reassign-partitions sets them: a rate for
+ * each broker, and the throttled replicas of each topic.
+ */
+
+import type { Cluster } from "../../cluster.ts";
+import type { TopicPartition } from "../../leaders.ts";
+import type { Outcome } from "../call.ts";
+import { listTopics } from "../topics.ts";
+import { alterConfigs, type ConfigChange, ResourceType, topicConfigValues } from "../configs.ts";
+
+const RATES = ["leader.replication.throttled.rate", "follower.replication.throttled.rate"] as const;
+const LEADER_REPLICAS = "leader.replication.throttled.replicas";
+const FOLLOWER_REPLICAS = "follower.replication.throttled.replicas";
+
+/** The brokers that a move copies to, and those that may serve it. */
+export interface ThrottledMove extends TopicPartition {
+  /** The replicas before the move, one of which is the leader. */
+  readonly sources: readonly number[];
+  readonly adding: readonly number[];
+}
+
+/** Limits the bytes a second that each broker sends and fetches for these moves. Returns what was refused. */
+export async function setThrottle(
+  cluster: Cluster,
+  moves: readonly ThrottledMove[],
+  bytesPerSecond: number,
+): Promise<Outcome[]> {
+  const outcomes = await forBrokers(cluster, RATES.map((name) => ({ name, value: String(bytesPerSecond) })));
+  const topics = Map.groupBy(moves.filter((one) => one.adding.length > 0), ({ topic }) => topic);
+  const names = [...topics.keys()];
+  const [leaders, followers] = await Promise.all([
+    topicConfigValues(cluster, names, LEADER_REPLICAS),
+    topicConfigValues(cluster, names, FOLLOWER_REPLICAS),
+  ]);
+  for (const [name, group] of topics) {
+    const changes = [
+      { name: LEADER_REPLICAS, value: merged(leaders.get(name), pairs(group, (one) => one.sources)) },
+      { name: FOLLOWER_REPLICAS, value: merged(followers.get(name), pairs(group, (one) => one.adding)) },
+    ];
+    outcomes.push(await alterConfigs(cluster, { type: ResourceType.TOPIC, name }, changes));
+  }
+  return outcomes;
+}
+
+/** The topics with a throttle, including ones left behind. */
+export async function throttledTopics(cluster: Cluster): Promise<string[]> {
+  const names = (await listTopics(cluster)).map(({ name }) => name);
+  const [leaders, followers] = await Promise.all([
+    topicConfigValues(cluster, names, LEADER_REPLICAS),
+    topicConfigValues(cluster, names, FOLLOWER_REPLICAS),
+  ]);
+  return names.filter((name) => (leaders.get(name) ?? "") !== "" || (followers.get(name) ?? "") !== "");
+}
+
+/** Removes the limits from all brokers and from these topics. */
+export async function removeThrottle(cluster: Cluster, topics: readonly string[]): Promise<Outcome[]> {
+  const outcomes = await forBrokers(cluster, RATES.map((name) => ({ name, value: null })));
+  const changes = [LEADER_REPLICAS, FOLLOWER_REPLICAS].map((name) => ({ name, value: null }));
+  for (const name of new Set(topics)) {
+    outcomes.push(await alterConfigs(cluster, { type: ResourceType.TOPIC, name }, changes));
+  }
+  return outcomes;
+}
+
+async function forBrokers(cluster: Cluster, changes: readonly ConfigChange[]): Promise<Outcome[]> {
+  await cluster.refresh([]);
+  const outcomes: Outcome[] = [];
+  for (const id of cluster.brokers.keys()) {
+    outcomes.push(await alterConfigs(cluster, { type: ResourceType.BROKER, name: String(id) }, changes));
+  }
+  return outcomes;
+}
+
+function pairs(
+  moves: readonly ThrottledMove[],
+  brokers: (move: ThrottledMove) => readonly number[],
+): readonly string[] {
+  return moves.flatMap((move) => brokers(move).map((id) => `${move.partition}:${id}`));
+}
+
+/** The throttled replicas of a topic, old and new. "*" means all. */
+function merged(before: string | undefined, added: readonly string[]): string {
+  const known = (before ?? "").split(",").filter((part) => part !== "");
+  return known.includes("*") ? "*" : [...new Set([...known, ...added])].join(",");
+}

@@ -1,0 +1,290 @@
+/**
+ * One connection to a broker or controller: requests are pipelined, responses come back in their order, and each
+ * API is spoken at the highest version that both sides know (ApiVersions, KIP-511).
+ */
+
+import { ByteReader, ByteWriter } from "../../core/bytes/bytes.ts";
+import { DecodeError } from "../../core/errors.ts";
+import { MEMORY_HOST } from "../../platform/network/compose_networks.ts";
+import { type Address, type Connection, type Network, NetworkError } from "../../platform/network/network.ts";
+import type { Timer, Timers } from "../../platform/platform.ts";
+import { codecOf, isFlexible } from "../../protocol/codec.ts";
+import { ErrorCode } from "../../protocol/error_codes.ts";
+import { requestHeader } from "../../protocol/header.ts";
+import { apiVersions } from "../../protocol/messages/18_api_versions.ts";
+import type { Api, Decoded, Encodable } from "../../protocol/schema.ts";
+import type { VersionRange } from "../../protocol/versions.ts";
+import type { ClientLogin } from "../../security/sasl/client_login.ts";
+import { NotServedError } from "../errors.ts";
+import { FrameReader } from "./frame_reader.ts";
+import { choosesAnother, logIn } from "./log_in.ts";
+
+/** The options of a connection. */
+export interface ClientConnectionOptions {
+  readonly network: Network;
+  readonly timers: Timers;
+  readonly clientId: string;
+  readonly softwareVersion: string;
+  /** How long to wait for each response, in milliseconds, and for the connection unless `connectTimeoutMs` is set. */
+  readonly requestTimeoutMs: number;
+  /** How long to wait for the connection and for each response until it is ready, in milliseconds. */
+  readonly connectTimeoutMs?: number;
+  /**
+   * Whether a timeout fails only its own request: earlier requests keep waiting, and new ones need another
+   * connection. Otherwise the connection is closed and all of them fail.
+   */
+  readonly timesOutAlone?: boolean;
+  /** How to log in; null or left out where the broker requires no login. */
+  readonly login?: ClientLogin | null;
+  /**
+   * How many buffers large responses use in turn: the bytes of a response are then valid only until as many others
+   * have arrived. Otherwise they belong to the caller.
+   */
+  readonly reusedFrames?: number;
+}
+
+/** How one request is sent. */
+export interface SendOptions {
+  /** A version lower than what both sides know. */
+  readonly version?: number;
+  readonly timeoutMs?: number;
+  /** Whether the broker sends no response (Produce with acks=0): resolves with null once the request is written. */
+  readonly noResponse?: boolean;
+  /** The approximate size of a large request, so that its buffer need not grow repeatedly. */
+  readonly sizeHintBytes?: number;
+}
+
+interface Pending {
+  readonly correlationId: number;
+  readonly response: Promise<ByteReader>;
+  resolve(reader: ByteReader): void;
+  reject(error: unknown): void;
+}
+
+/** The part of its lifetime after which a login is renewed: between 0.85 and 0.95 in Kafka's clients. */
+const RENEWED_AFTER = 0.85;
+/** The largest response that is accepted. */
+const MAX_RESPONSE_BYTES = 256 * 1024 * 1024;
+
+export class ClientConnection {
+  readonly address: Address;
+  readonly #stream: Connection;
+  readonly #options: ClientConnectionOptions;
+  readonly #versions = new Map<number, VersionRange>();
+  #pending: Pending[] = [];
+  #writes: Promise<void> = Promise.resolve();
+  #correlationId = 0;
+  #closed: unknown;
+  /** Why the connection accepts no new requests, while some still wait for their responses. */
+  #retired: unknown;
+  /** The number of requests without a response. */
+  #waiting = 0;
+  /** The running re-authentication, for which requests must wait (KIP-368). */
+  #renewing: Promise<void> | null = null;
+  #renewal: Timer | undefined;
+
+  private constructor(stream: Connection, address: Address, options: ClientConnectionOptions) {
+    this.#stream = stream;
+    this.address = address;
+    this.#options = options;
+  }
+
+  /** Connects and agrees on versions. Rejects with `NetworkError` when the address does not answer. */
+  static async open(address: Address, options: ClientConnectionOptions): Promise<ClientConnection> {
+    // The system accepts connections for a stopped process too, so only a response shows that it runs.
+    const timeoutMs = Math.min(options.connectTimeoutMs ?? Infinity, options.requestTimeoutMs);
+    const stream = await options.network.connect(address, { timeoutMs });
+    const connection = new ClientConnection(stream, address, options);
+    void connection.#readAll();
+    try {
+      await connection.#negotiate(timeoutMs);
+      // Connections within the process need no login.
+      if (options.login && address.host !== MEMORY_HOST) await connection.#logIn(options.login, timeoutMs);
+    } catch (error) {
+      connection.close();
+      const { login } = options;
+      if (login && await choosesAnother(login, error, address)) {
+        return await ClientConnection.open(address, options);
+      }
+      throw error;
+    }
+    return connection;
+  }
+
+  get closed(): boolean {
+    return this.#closed !== undefined;
+  }
+
+  /** The versions of `api` that both sides speak, or undefined when the other side does not serve it. */
+  versionsOf(api: Api): VersionRange | undefined {
+    const theirs = this.#versions.get(api.key);
+    if (theirs === undefined) return undefined;
+    const min = Math.max(theirs.min, api.request.versions.min);
+    const max = Math.min(theirs.max, api.request.versions.max);
+    return min > max ? undefined : { min, max };
+  }
+
+  /**
+   * Sends a request and resolves with its response, whose error codes the caller must check. Rejects with
+   * `NetworkError` when the connection is lost, on a timeout, or when the other side does not support the API.
+   */
+  send<A extends Api>(
+    api: A,
+    request: Encodable<A["request"]>,
+    options: SendOptions = {},
+  ): Promise<Decoded<A["response"]>> {
+    const known = this.versionsOf(api);
+    if (known === undefined) return Promise.reject(new NotServedError(api.name, this.address));
+    const version = Math.min(options.version ?? known.max, known.max);
+    if (this.#renewing === null) return this.#send(api, version, request, options);
+    return this.#renewing.then(() => this.#send(api, version, request, options));
+  }
+
+  /** Accepts no new requests, and closes when all pending ones are answered or have timed out. */
+  retire(reason: unknown): void {
+    this.#retired ??= reason;
+    if (this.#waiting === 0) this.close(reason);
+  }
+
+  /** Closes at once; pending requests reject. */
+  close(reason: unknown = new NetworkError("closed", "the connection was closed")): void {
+    if (this.closed) return;
+    this.#closed = reason;
+    this.#renewal?.cancel();
+    this.#stream.close();
+    const waiting = this.#pending;
+    this.#pending = [];
+    for (const one of waiting) one.reject(reason);
+  }
+
+  async #negotiate(timeoutMs: number): Promise<void> {
+    const request = { clientSoftwareName: "sluice", clientSoftwareVersion: this.#options.softwareVersion };
+    let response = await this.#send(apiVersions, apiVersions.request.versions.max, request, { timeoutMs });
+    if (response.errorCode === ErrorCode.UNSUPPORTED_VERSION) {
+      const theirs = response.apiKeys.find((one) => one.apiKey === apiVersions.key);
+      response = await this.#send(apiVersions, theirs?.maxVersion ?? 0, request, { timeoutMs });
+    }
+    for (const one of response.apiKeys) {
+      this.#versions.set(one.apiKey, { min: one.minVersion, max: one.maxVersion });
+    }
+  }
+
+  /** Logs in, and again before that login expires. */
+  async #logIn(login: ClientLogin, timeoutMs = this.#options.requestTimeoutMs): Promise<void> {
+    const sessionMs = await logIn(login, (api, request) => {
+      const known = this.versionsOf(api);
+      if (known === undefined) return Promise.reject(new NotServedError(api.name, this.address));
+      return this.#send(api, known.max, request, { timeoutMs });
+    }, this.address);
+    if (sessionMs <= 0 || this.closed) return;
+    this.#renewal = this.#options.timers.after(sessionMs * RENEWED_AFTER, () => {
+      this.#renewing = this.#logIn(login).then(() => void (this.#renewing = null));
+      this.#renewing.catch((error) => this.close(error));
+    });
+  }
+
+  async #send<A extends Api>(
+    api: A,
+    version: number,
+    request: Encodable<A["request"]>,
+    options: SendOptions,
+  ): Promise<Decoded<A["response"]>> {
+    if (this.closed) throw this.#closed;
+    if (this.#retired !== undefined) throw this.#retired;
+    const correlationId = this.#correlationId = (this.#correlationId + 1) & 0x7fffffff;
+    const frame = this.#encode(api, version, request, {
+      correlationId,
+      sizeHintBytes: options.sizeHintBytes,
+    });
+    if (options.noResponse === true) {
+      await this.#write(frame);
+      return null as unknown as Decoded<A["response"]>;
+    }
+    const pending = this.#expect(correlationId);
+    const timeoutMs = options.timeoutMs ?? this.#options.requestTimeoutMs;
+    const timer = this.#options.timers.after(timeoutMs, () => {
+      const { host, port } = this.address;
+      const late = `${api.name} at ${host}:${port}: no response within ${timeoutMs} ms`;
+      this.#onTimeout(pending, new NetworkError("timeout", late));
+    });
+    this.#waiting++;
+    try {
+      this.#write(frame).catch((error) => this.close(error));
+      const reader = await pending.response;
+      if (isFlexible(api.response, version) && api.key !== apiVersions.key) reader.skipTaggedFields();
+      const unsupported = api.key === apiVersions.key && this.#isVersionRefusal(reader);
+      return codecOf(api.response, unsupported ? 0 : version).decode(reader) as Decoded<A["response"]>;
+    } finally {
+      timer.cancel();
+      this.#waiting--;
+      if (this.#retired !== undefined && this.#waiting === 0) this.close(this.#retired);
+    }
+  }
+
+  #onTimeout(pending: Pending, late: NetworkError): void {
+    if (this.#options.timesOutAlone !== true) return this.close(late);
+    this.retire(late);
+    // Keeps its place in the queue, because the response may still arrive before later ones.
+    pending.reject(late);
+  }
+
+  /** An ApiVersions response to an unknown version is always encoded at version 0. */
+  #isVersionRefusal(reader: ByteReader): boolean {
+    const code = reader.readInt16();
+    reader.position -= 2;
+    return code === ErrorCode.UNSUPPORTED_VERSION;
+  }
+
+  #expect(correlationId: number): Pending {
+    const { promise: response, resolve, reject } = Promise.withResolvers<ByteReader>();
+    const pending = { correlationId, response, resolve, reject };
+    this.#pending.push(pending);
+    return pending;
+  }
+
+  #encode<A extends Api>(
+    api: A,
+    version: number,
+    request: Encodable<A["request"]>,
+    { correlationId, sizeHintBytes = 0 }: { correlationId: number; sizeHintBytes: number | undefined },
+  ): Uint8Array {
+    const writer = new ByteWriter(512 + sizeHintBytes);
+    writer.refusesLongStrings = true;
+    writer.writeInt32(0);
+    const header = {
+      requestApiKey: api.key,
+      requestApiVersion: version,
+      correlationId,
+      clientId: this.#options.clientId,
+    };
+    codecOf(requestHeader, isFlexible(api.request, version) ? 2 : 1).encode(writer, header);
+    codecOf(api.request, version).encode(writer, request as never);
+    writer.setInt32(0, writer.position - 4);
+    return writer.written;
+  }
+
+  #write(frame: Uint8Array): Promise<void> {
+    const written = this.#writes.then(() => this.#stream.write(frame));
+    this.#writes = written.catch(() => {});
+    return written;
+  }
+
+  async #readAll(): Promise<void> {
+    const { reusedFrames = 0 } = this.#options;
+    const frames = new FrameReader(this.#stream, { maxFrameBytes: MAX_RESPONSE_BYTES, reusedFrames });
+    try {
+      while (!this.closed) {
+        const reader = new ByteReader(await frames.next());
+        const correlationId = reader.readInt32();
+        const pending = this.#pending.shift();
+        if (pending?.correlationId !== correlationId) {
+          pending?.reject(new DecodeError("read response: unexpected response"));
+          throw new DecodeError(`read response: unexpected correlation id ${correlationId}`);
+        }
+        pending.resolve(reader);
+      }
+    } catch (error) {
+      this.close(error);
+    }
+  }
+}

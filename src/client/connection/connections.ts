@@ -1,0 +1,41 @@
+/** Connections by name, each opened when it is first needed, and again after it was lost. */
+
+import { type Address, NetworkError } from "../../platform/network/network.ts";
+import { ClientConnection, type ClientConnectionOptions } from "./connection.ts";
+
+export class Connections {
+  readonly #options: ClientConnectionOptions;
+  readonly #opened = new Map<string, Promise<ClientConnection>>();
+
+  constructor(options: ClientConnectionOptions) {
+    this.#options = options;
+  }
+
+  /** The connection of that name, to `address` if it has to be opened. Rejects with `NetworkError`. */
+  async to(address: Address, name: string): Promise<ClientConnection> {
+    const known = this.#opened.get(name);
+    if (known !== undefined) {
+      const connection = await known.catch(() => undefined);
+      if (connection !== undefined && !connection.closed) return connection;
+      // Its owner has closed it meanwhile, and may never close another one.
+      if (!this.#opened.has(name)) throw new NetworkError("closed", "the connection was closed");
+      if (this.#opened.get(name) === known) this.#opened.delete(name);
+    }
+    let opening = this.#opened.get(name);
+    if (opening === undefined) {
+      opening = ClientConnection.open(address, this.#options);
+      this.#opened.set(name, opening);
+    }
+    return await opening;
+  }
+
+  /** Closes a connection; its pending requests reject. */
+  close(name: string): void {
+    this.#opened.get(name)?.then((connection) => connection.close(), () => {});
+    this.#opened.delete(name);
+  }
+
+  closeAll(): void {
+    for (const name of [...this.#opened.keys()]) this.close(name);
+  }
+}

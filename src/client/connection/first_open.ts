@@ -1,0 +1,56 @@
+/** Connects to any of several brokers, some of which may be down. */
+
+import type { Address } from "../../platform/network/network.ts";
+import type { Timer, Timers } from "../../platform/platform.ts";
+
+/**
+ * How long to wait for one address before trying the next one in parallel, in milliseconds (RFC 8305 section 5). A
+ * machine that is down does not respond at all, and a full timeout for each would take seconds.
+ */
+const NEXT_ATTEMPT_DELAY_MS = 250;
+
+/** The first of several addresses that answered. */
+export interface FirstOpen<T> {
+  readonly address: Address;
+  readonly opened: T;
+}
+
+/**
+ * Opens `addresses` in order, with a short delay in between, and resolves with the first success; null when all fail.
+ * Rejects with what `onFailure` throws. Other running attempts continue.
+ */
+export function firstOpen<T>(
+  addresses: readonly Address[],
+  open: (address: Address) => Promise<T>,
+  options: { readonly timers: Timers; onFailure(address: Address, error: unknown): void },
+): Promise<FirstOpen<T> | null> {
+  return new Promise((resolve, reject) => {
+    let timer: Timer | null = null;
+    let begun = 0;
+    let left = addresses.length;
+    let isSettled = false;
+    const settle = (first: FirstOpen<T> | null) => {
+      isSettled = true;
+      timer?.cancel();
+      resolve(first);
+    };
+    const beginNext = () => {
+      timer?.cancel();
+      const address = addresses[begun];
+      if (isSettled || address === undefined) return;
+      begun++;
+      timer = options.timers.after(NEXT_ATTEMPT_DELAY_MS, beginNext);
+      open(address).then((opened) => settle({ address, opened }), (error) => {
+        if (isSettled) return;
+        options.onFailure(address, error);
+        if (--left === 0) settle(null);
+        else beginNext();
+      }).catch((error) => {
+        reject(error);
+        settle(null);
+      });
+    };
+    if (left === 0) settle(null);
+    else beginNext();
+  });
+}

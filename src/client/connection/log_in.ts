@@ -1,0 +1,71 @@
+/** Logs a client in over a connection that has just been made: SaslHandshake, and SaslAuthenticate until it is done. */
+
+import { messageOf } from "../../core/errors.ts";
+import type { Address } from "../../platform/network/network.ts";
+import { ErrorCode } from "../../protocol/error_codes.ts";
+import { saslHandshake } from "../../protocol/messages/17_sasl_handshake.ts";
+import { saslAuthenticate } from "../../protocol/messages/36_sasl_authenticate.ts";
+import type { Api, Decoded, Encodable } from "../../protocol/schema.ts";
+import type { ClientLogin, RefusedMechanism } from "../../security/sasl/client_login.ts";
+import { BrokerError, mustSucceed } from "../errors.ts";
+
+/** Sends a request before those that wait for the login. */
+export type SendFirst = <A extends Api>(
+  api: A,
+  request: Encodable<A["request"]>,
+) => Promise<Decoded<A["response"]>>;
+
+/** Resolves with the lifetime of the login, in milliseconds; 0 for ever. Rejects with {@link BrokerError}. */
+export async function logIn(login: ClientLogin, send: SendFirst, server?: Address): Promise<number> {
+  const { mechanism } = login;
+  const { errorCode, mechanisms } = await send(saslHandshake, { mechanism });
+  if (errorCode === ErrorCode.UNSUPPORTED_SASL_MECHANISM) {
+    throw new MechanismError({ mechanism, offered: mechanisms });
+  }
+  if (errorCode !== ErrorCode.NONE) throw new BrokerError(ACTION, errorCode, reasonOf(errorCode));
+  const exchange = await attempt(() => login.begin(server));
+  let said: Uint8Array | null = null;
+  let sessionMs = 0;
+  for (;;) {
+    const token = await attempt(() => exchange.step(said));
+    if (token === null) return sessionMs;
+    const answer = await send(saslAuthenticate, { authBytes: token });
+    mustSucceed(ACTION, answer);
+    said = answer.authBytes;
+    sessionMs = answer.sessionLifetimeMs;
+  }
+}
+
+const ACTION = "log in";
+
+/** The server does not support the mechanism of a login. */
+class MechanismError extends BrokerError {
+  readonly refused: RefusedMechanism;
+
+  constructor(refused: RefusedMechanism) {
+    super(ACTION, ErrorCode.UNSUPPORTED_SASL_MECHANISM, `the server supports ${refused.offered.join(", ")}`);
+    this.refused = refused;
+  }
+}
+
+/** Whether a login can be tried again with another mechanism. Throws {@link BrokerError} when it must not be. */
+export async function choosesAnother(
+  login: ClientLogin,
+  error: unknown,
+  address: Address,
+): Promise<boolean> {
+  return error instanceof MechanismError &&
+    await attempt(() => login.choose?.(error.refused, address) ?? false);
+}
+
+function reasonOf(errorCode: number): string | null {
+  return errorCode === ErrorCode.ILLEGAL_SASL_STATE ? "this listener does not use SASL authentication" : null;
+}
+
+async function attempt<T>(task: () => T | Promise<T>): Promise<T> {
+  try {
+    return await task();
+  } catch (error) {
+    throw new BrokerError(ACTION, ErrorCode.SASL_AUTHENTICATION_FAILED, messageOf(error));
+  }
+}

@@ -1,0 +1,494 @@
+/**
+ * A consumer in a group: joins, reads its partitions from the committed offsets, commits what was processed, and
+ * follows every rebalance. Everything that concerns the caller happens inside {@link GroupConsumer.next}; only
+ * heartbeats run beside it.
+ */
+
+import { messageOf } from "../../../core/errors.ts";
+import { addTo } from "../../../core/collections/lists.ts";
+import type { Timer } from "../../../platform/platform.ts";
+import { Retries } from "../../../platform/time/retries.ts";
+import { ErrorCode } from "../../../protocol/error_codes.ts";
+import type { Cluster } from "../../cluster.ts";
+import type { FetchedRecords } from "../../consumer/fetched.ts";
+import { Fetcher } from "../../consumer/fetcher.ts";
+import { defaultFetcherOptions } from "../../consumer/options.ts";
+import { startingPoints } from "../../consumer/positions.ts";
+import { BrokerError, isRetriable } from "../../errors.ts";
+import type { TopicPartition } from "../../leaders.ts";
+import type { Assignor } from "../assignors/assignor.ts";
+import { encodeSubscription, NO_GENERATION, type TopicPartitions } from "../consumer_protocol.ts";
+import { Commits, notAMember } from "./commits.ts";
+import { ConsumerMembership } from "../consumer_membership.ts";
+import { CoordinatorClient } from "../coordinator_client.ts";
+import { type CommittedOffset, type Committer, fetchOffsets, type OffsetToCommit } from "../group_offsets.ts";
+import { Leader } from "./leader.ts";
+import { type GroupMembership, type Joined, Membership } from "./membership.ts";
+import { defaultGroupConsumerOptions, type GroupConsumerOptions, type RebalanceListener } from "./options.ts";
+import { ReadPositions } from "./read_positions.ts";
+import { countPartitions, flatten, keyOf, minus } from "../topic_partitions.ts";
+
+type RequiredOptions = Pick<GroupConsumerOptions, "groupId" | "topics">;
+
+const NO_PARTITIONS: TopicPartitions = new Map();
+const REJOIN_BACKOFF_MS = 500;
+/** How long to look for an assigned partition: the leader may have asked a broker that knew it earlier. */
+const METADATA_WAIT_MS = 5_000;
+
+export class GroupConsumer {
+  readonly #cluster: Cluster;
+  readonly #options: GroupConsumerOptions;
+  readonly #listener: RebalanceListener;
+  readonly #coordinator: CoordinatorClient;
+  readonly #membership: GroupMembership;
+  readonly #leader: Leader;
+  readonly #fetcher: Fetcher;
+  readonly #positions = new ReadPositions();
+  readonly #commits: Commits;
+  #topics: readonly string[];
+  /** Counts the calls of {@link rejoin}, and how many of them there had been when the last JoinGroup request was made. */
+  #news = 0;
+  #toldNews = 0;
+  /** How many partitions the topics had when the member joined first: later ones are read from their start. */
+  #firstCounts: ReadonlyMap<string, number> | null = null;
+  #owned: TopicPartitions = NO_PARTITIONS;
+  /** The value of the membership's `losses` when the current partitions were assigned. */
+  #lossesSeen = 0;
+  #joining: Promise<void> | null = null;
+  #joined: Joined | null = null;
+  #joinError: unknown = null;
+  #hasJoined = false;
+  #failingSinceMs: number | null = null;
+  #isLeader = false;
+  #given: FetchedRecords | null = null;
+  #ready: FetchedRecords | null = null;
+  #readError: unknown = null;
+  #isReading = false;
+  #wake: () => void = () => {};
+  #wakeTimer: Timer | null = null;
+  #wakeAtMs = Infinity;
+  #topicsDueMs = Infinity;
+  #running: Promise<unknown> = Promise.resolve();
+  /** Whether it is waiting. Otherwise its caller or its listener is working, and must not take too long. */
+  #isIdle = false;
+  #lastIdleMs: number;
+  #closed = false;
+  #closing: Promise<void> | null = null;
+
+  constructor(cluster: Cluster, options: RequiredOptions & Partial<GroupConsumerOptions>) {
+    this.#cluster = cluster;
+    this.#options = { ...defaultGroupConsumerOptions, ...options };
+    this.#topics = this.#options.topics;
+    this.#listener = this.#options.listener;
+    this.#coordinator = new CoordinatorClient(cluster, options.groupId);
+    const parts = {
+      cluster,
+      coordinator: this.#coordinator,
+      options: this.#options,
+      isAlive: () => this.#isIdle || this.#nowMs() - this.#lastIdleMs < this.#options.rebalanceTimeoutMs,
+      onAttention: () => this.#wake(),
+    };
+    this.#membership = this.#options.protocol === "classic"
+      ? new Membership(parts)
+      : new ConsumerMembership(parts, () => this.#topics);
+    this.#leader = new Leader(cluster);
+    this.#commits = new Commits({
+      cluster,
+      coordinator: this.#coordinator,
+      membership: this.#membership,
+      positions: this.#positions,
+      options: this.#options,
+    });
+    const { fetcher } = this.#options;
+    this.#fetcher = new Fetcher(cluster, {
+      ...fetcher,
+      onReset: (place, from, to) => {
+        this.#positions.seek(place, to);
+        fetcher.onReset?.(place, from, to);
+      },
+    });
+    this.#lastIdleMs = this.#nowMs();
+  }
+
+  /** The member's current partitions. */
+  get assignment(): TopicPartitions {
+    return this.#owned;
+  }
+
+  get memberId(): string {
+    return this.#membership.memberId;
+  }
+
+  get generationId(): number {
+    return this.#membership.generationId;
+  }
+
+  /**
+   * The offset of the next record that {@link next} returns for a partition; undefined when the member does not own
+   * it.
+   */
+  position(place: TopicPartition): number | undefined {
+    return this.#positions.position(place);
+  }
+
+  /**
+   * Waits for the next records of the member's partitions; null once the consumer is closed. A call confirms that the
+   * records before have been processed. Rejects with `BrokerError` when the group refuses this member or a partition
+   * cannot be read, and with `UnreachableError` when no broker answers.
+   */
+  async next(): Promise<FetchedRecords | null> {
+    if (this.#closed) return null;
+    if (this.#given !== null) this.#positions.process(this.#given, this.#given.nextOffset);
+    this.#given = null;
+    const running = this.#next();
+    this.#running = running.catch(() => {});
+    try {
+      return await running;
+    } catch (error) {
+      if (this.#closed) return null;
+      throw error;
+    }
+  }
+
+  /**
+   * Commits and follows rebalances for a caller that takes long with the last records of {@link next}. Resolves with
+   * whether the rest of them is still this member's to process. Rejects like {@link next}.
+   */
+  async keepUp(): Promise<boolean> {
+    if (this.#closed) return false;
+    const running = this.#attendToGroup();
+    this.#running = running.catch(() => {});
+    await running;
+    return this.#given !== null && !this.#closed;
+  }
+
+  /**
+   * Confirms that the records of a partition below `offset` have been processed, before the next ones are requested.
+   */
+  processed(place: TopicPartition, offset: number): void {
+    this.#positions.process(place, offset);
+  }
+
+  /** Changes the subscription. Topics that are new are read from their start. */
+  subscribe(topics: readonly string[]): void {
+    this.#topics = topics;
+    this.rejoin("the subscription changed");
+  }
+
+  /** Makes the group assign its partitions anew. */
+  rejoin(reason: string): void {
+    this.#news++;
+    this.#membership.requestRejoin(reason);
+  }
+
+  /** Returns no more records of a partition until {@link resume}. Fetched ones are fetched again then. */
+  pause(place: TopicPartition): void {
+    this.#fetcher.remove(place);
+    if (this.#ready !== null && keyOf(this.#ready) === keyOf(place)) this.#ready = null;
+  }
+
+  resume(place: TopicPartition): void {
+    // Records that were fetched before would come again.
+    this.pause(place);
+    const offset = this.#positions.position(place);
+    if (offset !== undefined) this.#fetcher.add(place, offset, this.#positions.leaderEpoch(place));
+  }
+
+  /** Commits the processed offsets, or those given. Throws {@link BrokerError} when the coordinator refuses. */
+  async commit(offsets?: readonly OffsetToCommit[]): Promise<void> {
+    await this.#commits.settled();
+    await this.#commits.commit(offsets ?? this.#positions.uncommitted());
+  }
+
+  /** The member and its processed offsets, for a transaction. Throws {@link BrokerError} when it is not in the group. */
+  progress(): { readonly committer: Committer; readonly offsets: readonly OffsetToCommit[] } {
+    // The member may have joined again, and still have the positions of partitions that it has lost.
+    if (!this.#isMember) throw notAMember(this.#options.groupId);
+    return { committer: this.#commits.committer(), offsets: this.#positions.uncommitted() };
+  }
+
+  /** The committed offsets of the group; partitions without one are left out. */
+  committed(places: readonly TopicPartition[]): Promise<CommittedOffset[]> {
+    return fetchOffsets(this.#cluster, this.#coordinator, this.#options.groupId, places);
+  }
+
+  /** Commits the processed offsets, leaves the group and ends a waiting {@link next}. */
+  close(): Promise<void> {
+    return this.#closing ??= this.#close();
+  }
+
+  async #close(): Promise<void> {
+    this.#closed = true;
+    this.#wake();
+    // A running JoinGroup may be waiting for other members.
+    if (this.#joining !== null) this.#membership.stopJoining();
+    await this.#running;
+    await this.#joining;
+    this.#wakeTimer?.cancel();
+    if (this.#isMember) {
+      await this.#commits.commitLast();
+      await this.#listener.onRevoked?.(this.#owned);
+    }
+    this.#fetcher.close();
+    await this.#membership.leave("the consumer was closed");
+    this.#coordinator.close();
+  }
+
+  async #next(): Promise<FetchedRecords | null> {
+    while (!this.#closed) {
+      await this.#attendToGroup();
+      const fetched = await this.#read();
+      if (fetched === null || !this.#positions.give(fetched)) continue;
+      this.#given = fetched;
+      return fetched;
+    }
+    return null;
+  }
+
+  async #attendToGroup(): Promise<void> {
+    this.#lastIdleMs = this.#nowMs();
+    if (this.#membership.failure !== null) throw this.#membership.failure;
+    await this.#followGroup();
+    if (this.#isMember) this.#wakeAt(Math.min(this.#commits.runIfDue(), this.#watchTopicsIfDue()));
+  }
+
+  /** Joins when needed, and applies the result. Partitions that the member keeps are read meanwhile. */
+  async #followGroup(): Promise<void> {
+    const { rejoinReason, isCooperative, losses } = this.#membership;
+    if (this.#joined?.losses !== losses) this.#joined = null;
+    // The assignment of the last generation must be applied first: otherwise the next one moves these partitions
+    // (KIP-429).
+    if (this.#joined === null && this.#joining === null && rejoinReason !== null) await this.#startJoin();
+    if (this.#joining !== null && (!isCooperative || this.#owned.size === 0)) await this.#joining;
+    if (this.#joinError !== null) await this.#onJoinError();
+    if (this.#joined !== null && !this.#closed) await this.#takeOver(this.#joined);
+  }
+
+  /** Prepares for joining (again), then joins. */
+  async #startJoin(): Promise<void> {
+    if (this.#membership.losses !== this.#lossesSeen) await this.#lose();
+    if (this.#owned.size > 0) {
+      await this.#listener.onJoining?.();
+      await this.#commits.commitLast();
+      if (!this.#membership.isCooperative) await this.#revoke(this.#owned);
+    }
+    this.#joining = this.#join().finally(() => {
+      this.#joining = null;
+      this.#wake();
+    });
+  }
+
+  async #join(): Promise<void> {
+    try {
+      this.#joined = await this.#membership.join({
+        metadataFor: (assignor) => this.#subscription(assignor),
+        assign: (assignor, members) => this.#leader.assign(assignor, members),
+        watch: (members) => this.#leader.watch(members),
+      });
+    } catch (error) {
+      this.#joinError = error;
+    }
+  }
+
+  #subscription(assignor: Assignor): Uint8Array {
+    const { generationId, losses } = this.#membership;
+    this.#toldNews = this.#news;
+    return encodeSubscription({
+      topics: new Set(this.#topics),
+      userData: assignor.userData(generationId),
+      // Partitions that were lost while joining may have another owner now.
+      owned: losses === this.#lossesSeen ? this.#owned : NO_PARTITIONS,
+      generationId,
+      rackId: null,
+    });
+  }
+
+  /** An unreachable cluster is an error at first; later, brokers may come back. */
+  async #onJoinError(): Promise<void> {
+    const error = this.#joinError;
+    this.#joinError = null;
+    if (this.#closed) return;
+    const outageTimeoutMs = this.#options.fetcher.outageTimeoutMs ?? defaultFetcherOptions.outageTimeoutMs;
+    this.#failingSinceMs ??= this.#nowMs();
+    const isPatient = this.#hasJoined && this.#nowMs() - this.#failingSinceMs < outageTimeoutMs;
+    if (!isRetriable(error) || !isPatient) throw error;
+    this.#cluster.options.logger.warn("could not join the group", { reason: messageOf(error) });
+    this.#membership.requestRejoin("the coordinator did not respond");
+    await this.#cluster.options.timers.sleep(REJOIN_BACKOFF_MS);
+  }
+
+  /** Takes over a new generation: gives up partitions that the member no longer owns and starts with new ones. */
+  async #takeOver({ isLeader, assignor, losses, ...joined }: Joined): Promise<void> {
+    this.#joined = null;
+    this.#failingSinceMs = null;
+    this.#hasJoined = true;
+    this.#isLeader = isLeader;
+    this.#topicsDueMs = isLeader ? this.#nowMs() + this.#options.metadataMaxAgeMs : Infinity;
+    this.#commits.restart();
+    if (losses !== this.#lossesSeen) await this.#lose();
+    this.#lossesSeen = losses;
+    const assigned = await this.#existing(joined.assigned);
+    this.#cluster.options.logger.debug("joined the group", {
+      generation: this.#membership.generationId,
+      assignor: assignor.name,
+      isLeader,
+      partitions: countPartitions(assigned),
+    });
+    const revoked = minus(this.#owned, assigned);
+    if (revoked.size > 0) {
+      await this.#commits.commitLast();
+      await this.#revoke(revoked);
+      // The next rebalance assigns them to their new owners (KIP-429).
+      this.#membership.requestRejoin("partitions were revoked");
+    }
+    const added = minus(assigned, this.#owned);
+    await this.#begin(flatten(added));
+    this.#owned = assigned;
+    this.#membership.onReconciled?.();
+    if (this.#toldNews < this.#news) {
+      this.#membership.requestRejoin("the metadata changed while the member was joining");
+    }
+    await this.#listener.onAssigned?.(added);
+  }
+
+  /** Reads partitions from the committed offset, or from the configured start when there is none. */
+  async #begin(places: readonly TopicPartition[]): Promise<void> {
+    if (places.length === 0) return;
+    const offsets = await this.#stableOffsets(places);
+    const committed = new Map(offsets.map((one) => [keyOf(one), one]));
+    const unknown = places.filter((place) => !committed.has(keyOf(place)));
+    const { startAt, fetcher: { isolation } } = this.#options;
+    const starts = new Map<string, number>();
+    for (const [position, isNew] of [[startAt, false], [{ at: "start" }, true]] as const) {
+      const begun = unknown.filter(({ topic, partition }) =>
+        partition >= (this.#firstCounts?.get(topic) ?? 0) === isNew
+      );
+      if (begun.length === 0) continue;
+      const points = await startingPoints(this.#cluster, begun, position, isolation);
+      for (const point of points) starts.set(keyOf(point), point.offset);
+    }
+    for (const place of places) {
+      const known = committed.get(keyOf(place));
+      const offset = Number(known?.offset ?? starts.get(keyOf(place)) ?? 0);
+      this.#positions.start(place, offset, known);
+      this.#fetcher.add(place, offset, known?.leaderEpoch);
+    }
+  }
+
+  /** Waits for open transactions that commit these offsets, however long they take (KIP-447). */
+  async #stableOffsets(places: readonly TopicPartition[]): Promise<CommittedOffset[]> {
+    while (true) {
+      try {
+        return await this.committed(places);
+      } catch (error) {
+        const isOpen = error instanceof BrokerError && error.code === ErrorCode.UNSTABLE_OFFSET_COMMIT;
+        if (!isOpen || this.#closed) throw error;
+      }
+    }
+  }
+
+  /** The leader may be any client, and may know fewer or more topics than exist. */
+  async #existing(assigned: TopicPartitions): Promise<TopicPartitions> {
+    const places = flatten(assigned).filter(({ topic }) => this.#topics.includes(topic));
+    const exists = ({ topic, partition }: TopicPartition) =>
+      this.#cluster.known(topic)?.partitions[partition] !== undefined;
+    // A topic may have been created again since this member last read it.
+    const hasNew = minus(assigned, this.#owned).size > 0;
+    if (this.#firstCounts === null || hasNew || !places.every(exists)) {
+      const retries = new Retries(this.#cluster.options, { timeoutMs: METADATA_WAIT_MS });
+      for (;;) {
+        await this.#cluster.refresh(this.#topics);
+        if (places.every(exists) || this.#closed || !await retries.next()) break;
+        this.#cluster.askAnother();
+      }
+    }
+    this.#firstCounts ??= new Map(
+      this.#topics.map((topic) => [topic, this.#cluster.known(topic)?.partitions.length ?? 0]),
+    );
+    const existing = new Map<string, number[]>();
+    for (const { topic, partition } of places.filter(exists)) addTo(existing, topic, partition);
+    return existing;
+  }
+
+  async #revoke(partitions: TopicPartitions): Promise<void> {
+    await this.#listener.onRevoked?.(partitions);
+    this.#drop(partitions);
+  }
+
+  /** The member was removed from the group: its partitions are lost, and it can no longer commit. */
+  async #lose(): Promise<void> {
+    this.#lossesSeen = this.#membership.losses;
+    const lost = this.#owned;
+    this.#drop(lost);
+    if (lost.size > 0) await this.#listener.onLost?.(lost);
+  }
+
+  #drop(partitions: TopicPartitions): void {
+    this.#owned = minus(this.#owned, partitions);
+    for (const place of flatten(partitions)) {
+      if (this.#given !== null && keyOf(this.#given) === keyOf(place)) this.#given = null;
+      this.#positions.stop(place);
+      this.#fetcher.remove(place);
+    }
+  }
+
+  get #isMember(): boolean {
+    return this.#membership.generationId !== NO_GENERATION && this.#membership.losses === this.#lossesSeen;
+  }
+
+  /** Lets the leader check for new partitions if that is due. Returns when it is due again. */
+  #watchTopicsIfDue(): number {
+    if (this.#nowMs() < this.#topicsDueMs) return this.#topicsDueMs;
+    this.#topicsDueMs = this.#nowMs() + this.#options.metadataMaxAgeMs;
+    void this.#leader.whatChanged().then((change) => {
+      if (change !== null && this.#isLeader) this.#membership.requestRejoin(change);
+    });
+    return this.#topicsDueMs;
+  }
+
+  /** The next fetched records, or null when something else must be done first. */
+  async #read(): Promise<FetchedRecords | null> {
+    if (this.#ready === null && this.#readError === null) {
+      this.#fetchNext();
+      const { rejoinReason, failure } = this.#membership;
+      const mustAct = (rejoinReason !== null && this.#joining === null) || failure !== null ||
+        this.#joined !== null || this.#joinError !== null;
+      this.#isIdle = true;
+      if (!mustAct && !this.#closed) await new Promise<void>((resolve) => this.#wake = resolve);
+      this.#isIdle = false;
+      this.#wake = () => {};
+    }
+    if (this.#readError !== null) throw this.#readError;
+    const fetched = this.#ready;
+    this.#ready = null;
+    return fetched;
+  }
+
+  /** Waits for the fetcher, at most once at a time; the result wakes {@link #read}. */
+  #fetchNext(): void {
+    if (this.#isReading) return;
+    this.#isReading = true;
+    this.#fetcher.next().then(
+      (fetched) => this.#ready = fetched,
+      (error) => this.#readError = error,
+    ).finally(() => {
+      this.#isReading = false;
+      this.#wake();
+    });
+  }
+
+  /** One timer for the earliest due time; later ones set it again. */
+  #wakeAt(dueMs: number): void {
+    if (dueMs >= this.#wakeAtMs || this.#closed) return;
+    this.#wakeTimer?.cancel();
+    this.#wakeAtMs = dueMs;
+    this.#wakeTimer = this.#cluster.options.timers.after(Math.max(0, dueMs - this.#nowMs()), () => {
+      this.#wakeAtMs = Infinity;
+      this.#wake();
+    });
+  }
+
+  #nowMs(): number {
+    return this.#cluster.options.clock.monotonicMs();
+  }
+}

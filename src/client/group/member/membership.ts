@@ -1,0 +1,416 @@
+/**
+ * One member of a group, on the protocol level: joins and syncs, sends heartbeats, learns about rebalances and its
+ * own removal, and leaves. It does not know what the member reads. KIP-62, KIP-345, KIP-394, KIP-559, KIP-800,
+ * KIP-814.
+ */
+
+import { DecodeError, messageOf } from "../../../core/errors.ts";
+import { NetworkError } from "../../../platform/network/network.ts";
+import type { Timer } from "../../../platform/platform.ts";
+import { ErrorCode, errorInfo } from "../../../protocol/error_codes.ts";
+import { joinGroup } from "../../../protocol/messages/11_join_group.ts";
+import { heartbeat } from "../../../protocol/messages/12_heartbeat.ts";
+import { leaveGroup } from "../../../protocol/messages/13_leave_group.ts";
+import { syncGroup } from "../../../protocol/messages/14_sync_group.ts";
+import type { Decoded } from "../../../protocol/schema.ts";
+import { Retries } from "../../../platform/time/retries.ts";
+import type { Cluster } from "../../cluster.ts";
+import { BrokerError } from "../../errors.ts";
+import { type Assignments, type Assignor, type AssignorMember } from "../assignors/assignor.ts";
+import { assignorOf } from "../assignors/index.ts";
+import {
+  CONSUMER_PROTOCOL,
+  decodeAssignment,
+  decodeSubscription,
+  encodeAssignment,
+  NO_GENERATION,
+  type TopicPartitions,
+  userDataOf,
+} from "../consumer_protocol.ts";
+import type { CoordinatorClient } from "../coordinator_client.ts";
+import type { MembershipOptions } from "./options.ts";
+
+/** The part of a membership that depends on the member: its subscription and assignments. */
+export interface MemberVoice {
+  /** The member's subscription, in case `assignor` is chosen; requested for each attempt. */
+  metadataFor(assignor: Assignor): Uint8Array;
+  /** Called in the leader: assigns partitions to members. */
+  assign(assignor: Assignor, members: readonly AssignorMember[]): Promise<Assignments>;
+  /** Called instead in a leader that has restarted, whose group keeps its assignment (KIP-814). */
+  watch?(members: readonly AssignorMember[]): Promise<void>;
+}
+
+/** A generation that the member is part of. */
+export interface Joined {
+  readonly assignor: Pick<Assignor, "name">;
+  readonly assigned: TopicPartitions;
+  readonly isLeader: boolean;
+  /** The value of {@link Membership.losses} when it began. */
+  readonly losses: number;
+}
+
+/** A membership as a consumer uses it, in either protocol. */
+export interface GroupMembership extends
+  Pick<
+    Membership,
+    | "memberId"
+    | "generationId"
+    | "losses"
+    | "isCooperative"
+    | "rejoinReason"
+    | "failure"
+    | "requestRejoin"
+    | "join"
+    | "onErrorCode"
+    | "stopJoining"
+    | "leave"
+  > {
+  /** The consumer now reads the partitions of the last join, and no others. */
+  onReconciled?(): void;
+  /** Resolves when {@link generationId} is the member's current epoch. */
+  refreshEpoch?(): Promise<void>;
+}
+
+export interface MembershipParts {
+  readonly cluster: Cluster;
+  readonly coordinator: CoordinatorClient;
+  readonly options: MembershipOptions;
+  /** Whether the member still processes records; otherwise heartbeats must not keep its partitions. */
+  readonly isAlive: () => boolean;
+  /** Called when the member must join again, or has failed. */
+  readonly onAttention: () => void;
+  /** The member id of an earlier join; a new member has none. */
+  readonly memberId?: string;
+}
+
+type JoinResponse = Decoded<typeof joinGroup.response>;
+
+const LEAVE_TIMEOUT_MS = 5_000;
+/** How long a member that leaves waits for the assignment of a generation that it has joined. */
+const SYNC_TIMEOUT_MS = 2_000;
+
+export class Membership {
+  readonly #parts: MembershipParts;
+  readonly #assignors: readonly Assignor[];
+  #memberId = "";
+  #generationId = NO_GENERATION;
+  #rejoinReason: string | null = "first join";
+  #failure: Error | null = null;
+  /** The timer for the next heartbeat; while the member leaves, for the end of its wait. */
+  #timer: Timer | null = null;
+  #losses = 0;
+  #left = false;
+  /** Whether the member has joined a generation and waits for its assignment. */
+  #isSyncing = false;
+
+  constructor(parts: MembershipParts) {
+    this.#parts = parts;
+    this.#assignors = parts.options.assignors.map((one) => typeof one === "string" ? assignorOf(one) : one);
+    this.#memberId = parts.memberId ?? "";
+  }
+
+  /** Empty until the coordinator has assigned one. */
+  get memberId(): string {
+    return this.#memberId;
+  }
+
+  /** The member's generation; -1 when it is in none, or was removed. */
+  get generationId(): number {
+    return this.#generationId;
+  }
+
+  /** How many times the member was removed: each time, other members may have got its partitions. */
+  get losses(): number {
+    return this.#losses;
+  }
+
+  /** Whether partitions are kept during rebalances: only when all assignors of the member support it (KIP-429). */
+  get isCooperative(): boolean {
+    return this.#assignors.every(({ cooperative }) => cooperative);
+  }
+
+  /** Why the member has to join again, or null. */
+  get rejoinReason(): string | null {
+    return this.#rejoinReason;
+  }
+
+  /** Why the member can never join again, or null. */
+  get failure(): Error | null {
+    return this.#failure;
+  }
+
+  /** Makes the member join again at the next opportunity. */
+  requestRejoin(reason: string): void {
+    if (this.#rejoinReason === null) {
+      this.#parts.cluster.options.logger.debug("rejoining the group", { reason });
+    }
+    this.#rejoinReason ??= reason;
+    this.#parts.onAttention();
+  }
+
+  /**
+   * Joins the group and resolves with the member's partitions in the new generation. Throws {@link BrokerError} when
+   * the group refuses it and `UnreachableError` when the coordinator does not answer.
+   */
+  async join(voice: MemberVoice): Promise<Joined> {
+    this.#stopHeartbeats();
+    const retries = new Retries(this.#parts.cluster.options);
+    while (!this.#left) {
+      this.#isSyncing = false;
+      const response = await this.#sendJoin(voice, this.#rejoinReason);
+      this.#isSyncing = this.#onJoinAnswer(response);
+      const joined = this.#isSyncing ? await this.#sync(voice, response) : null;
+      if (joined !== null) {
+        this.#startHeartbeats();
+        return joined;
+      }
+      if (this.#failure !== null) throw this.#failure;
+      // MEMBER_ID_REQUIRED is the normal response to the first attempt, so there is no back-off.
+      if (response.errorCode !== ErrorCode.MEMBER_ID_REQUIRED) await retries.next();
+    }
+    throw new NetworkError("closed", `join group "${this.#parts.options.groupId}": the member is leaving`);
+  }
+
+  /** Handles the error code of a request that this class did not send itself. */
+  onErrorCode(code: number): void {
+    switch (code) {
+      case ErrorCode.REBALANCE_IN_PROGRESS:
+        return this.requestRejoin("the group is rebalancing");
+      case ErrorCode.ILLEGAL_GENERATION:
+        return this.#loseGeneration(code);
+      case ErrorCode.UNKNOWN_MEMBER_ID:
+        this.#memberId = "";
+        return this.#loseGeneration(code);
+      case ErrorCode.FENCED_INSTANCE_ID:
+        this.#fail(code, "fenced by another member with the same group.instance.id");
+    }
+  }
+
+  /**
+   * Cancels an attempt to join that waits for other members: it rejects. One that only waits for the leader's
+   * assignment gets some time to finish, because the group accepts no commit before. Call it only before leaving.
+   */
+  stopJoining(): void {
+    const { coordinator, cluster } = this.#parts;
+    this.#left = true;
+    if (!this.#isSyncing) return coordinator.abandon("membership");
+    this.#timer = cluster.options.timers.after(SYNC_TIMEOUT_MS, () => coordinator.abandon("membership"));
+  }
+
+  /** Stops the heartbeats without leaving the group: the caller sends them from now on. */
+  detach(): void {
+    this.#left = true;
+    this.#stopHeartbeats();
+  }
+
+  /** Leaves the group, so that the other members need not wait for the session timeout. Never rejects. */
+  async leave(reason: string): Promise<void> {
+    this.#left = true;
+    await this.#giveUp(reason);
+  }
+
+  /** Forgets the membership at once, then tells the coordinator. */
+  async #giveUp(reason: string): Promise<void> {
+    this.#stopHeartbeats();
+    const { coordinator, options, cluster } = this.#parts;
+    const { groupId, groupInstanceId } = options;
+    const memberId = this.#memberId;
+    // A JoinGroup may be waiting on this connection.
+    coordinator.abandon("membership");
+    this.#memberId = "";
+    this.#generationId = NO_GENERATION;
+    // A static member comes back with its instance id. Until its session times out no other member gets its
+    // partitions (KIP-345).
+    if (memberId === "" || groupInstanceId !== null) return;
+    try {
+      await coordinator.ask(leaveGroup, {
+        groupId,
+        memberId,
+        members: [{ memberId, groupInstanceId, reason }],
+      }, { timeoutMs: LEAVE_TIMEOUT_MS });
+    } catch (error) {
+      cluster.options.logger.debug("could not leave the group", { groupId, reason: messageOf(error) });
+    }
+  }
+
+  /**
+   * The response comes when all members have joined, which may take the whole rebalance timeout. The request is repeated
+   * meanwhile, each time after the request timeout: a coordinator whose machine has lost its power says nothing, and the
+   * group may have another one by now. The coordinator knows the member by its id, and answers the last request.
+   */
+  #sendJoin(voice: MemberVoice, reason: string | null): Promise<JoinResponse> {
+    const { coordinator, options } = this.#parts;
+    const { groupId, groupInstanceId, sessionTimeoutMs, rebalanceTimeoutMs } = options;
+    return coordinator.ask(joinGroup, {
+      groupId,
+      groupInstanceId,
+      sessionTimeoutMs,
+      rebalanceTimeoutMs,
+      memberId: this.#memberId,
+      protocolType: CONSUMER_PROTOCOL,
+      protocols: this.#assignors.map((assignor) => ({
+        name: assignor.name,
+        metadata: voice.metadataFor(assignor),
+      })),
+      reason,
+    }, { timeoutMs: rebalanceTimeoutMs });
+  }
+
+  /** Handles the response to JoinGroup; returns whether the member is in a new generation. */
+  #onJoinAnswer(response: JoinResponse): boolean {
+    const { errorCode } = response;
+    switch (errorCode) {
+      case ErrorCode.NONE:
+        this.#memberId = response.memberId;
+        this.#generationId = response.generationId;
+        this.#rejoinReason = null;
+        return true;
+      case ErrorCode.MEMBER_ID_REQUIRED:
+        this.#memberId = response.memberId;
+        return false;
+      case ErrorCode.REBALANCE_IN_PROGRESS:
+      case ErrorCode.ILLEGAL_GENERATION:
+      case ErrorCode.UNKNOWN_MEMBER_ID:
+      case ErrorCode.FENCED_INSTANCE_ID:
+        this.onErrorCode(errorCode);
+        return false;
+      default:
+        this.#fail(errorCode, this.#whyRefused(errorCode));
+        return false;
+    }
+  }
+
+  #whyRefused(code: number): string | null {
+    const { sessionTimeoutMs } = this.#parts.options;
+    switch (code) {
+      case ErrorCode.INCONSISTENT_GROUP_PROTOCOL:
+        return "the group supports none of this member's assignors: " +
+          `${this.#assignors.map(({ name }) => name).join(", ")}`;
+      case ErrorCode.INVALID_SESSION_TIMEOUT:
+        return `the broker does not allow a session timeout of ${sessionTimeoutMs} ms`;
+      case ErrorCode.GROUP_MAX_SIZE_REACHED:
+        return "the group has reached its maximum size";
+      default:
+        return null;
+    }
+  }
+
+  /** Sends the assignments if the member leads, and resolves with its own; null when it must join again. */
+  async #sync(voice: MemberVoice, response: JoinResponse): Promise<Joined | null> {
+    const assignor = this.#assignors.find(({ name }) => name === response.protocolName);
+    if (assignor === undefined) {
+      this.#fail(
+        ErrorCode.INCONSISTENT_GROUP_PROTOCOL,
+        `the group has chosen "${response.protocolName}", which this member did not offer`,
+      );
+      return null;
+    }
+    const { coordinator, options } = this.#parts;
+    const { groupId, groupInstanceId, rebalanceTimeoutMs } = options;
+    const isLeader = response.leader === response.memberId;
+    const members = response.members.map(memberOf);
+    const assignments = isLeader && !response.skipAssignment
+      ? await voice.assign(assignor, members)
+      : new Map<string, TopicPartitions>();
+    if (response.skipAssignment) await voice.watch?.(members);
+    const answer = await coordinator.ask(syncGroup, {
+      groupId,
+      groupInstanceId,
+      generationId: response.generationId,
+      memberId: response.memberId,
+      protocolType: CONSUMER_PROTOCOL,
+      protocolName: assignor.name,
+      assignments: [...assignments].map(([memberId, assigned]) => ({
+        memberId,
+        assignment: encodeAssignment(assigned, assignor.dataFor?.(memberId) ?? null),
+      })),
+    }, { timeoutMs: rebalanceTimeoutMs });
+    if (answer.errorCode === ErrorCode.NONE) {
+      const assigned = this.#readAssignment(answer.assignment, assignor);
+      return { assignor, isLeader, losses: this.#losses, assigned };
+    }
+    this.onErrorCode(answer.errorCode);
+    if (this.#rejoinReason === null) this.#fail(answer.errorCode, null);
+    return null;
+  }
+
+  /** The leader may be any client: an assignment that cannot be read is empty. */
+  #readAssignment(bytes: Uint8Array, assignor: Assignor): TopicPartitions {
+    try {
+      const assigned = decodeAssignment(bytes);
+      assignor.onAssignment?.(userDataOf(bytes));
+      return assigned;
+    } catch (error) {
+      if (!(error instanceof DecodeError)) throw error;
+      const { cluster, options } = this.#parts;
+      cluster.options.logger.warn("the group leader sent an invalid assignment", {
+        groupId: options.groupId,
+        reason: error.message,
+      });
+      return new Map();
+    }
+  }
+
+  #startHeartbeats(): void {
+    if (this.#left) return;
+    const { options, cluster } = this.#parts;
+    this.#timer = cluster.options.timers.after(options.heartbeatIntervalMs, () => void this.#beat());
+  }
+
+  #stopHeartbeats(): void {
+    this.#timer?.cancel();
+    this.#timer = null;
+  }
+
+  async #beat(): Promise<void> {
+    const { coordinator, options, isAlive, cluster } = this.#parts;
+    const timer = this.#timer;
+    if (!isAlive()) {
+      const told = this.#giveUp("poll timeout expired");
+      this.#loseGeneration(ErrorCode.UNKNOWN_MEMBER_ID);
+      return await told;
+    }
+    const { groupId, groupInstanceId, sessionTimeoutMs } = options;
+    const generationId = this.#generationId;
+    try {
+      const { errorCode } = await coordinator.ask(heartbeat, {
+        groupId,
+        groupInstanceId,
+        generationId,
+        memberId: this.#memberId,
+      }, { requestTimeoutMs: sessionTimeoutMs, timeoutMs: 0 });
+      // The member may have joined again meanwhile; then the response concerns its earlier generation.
+      if (this.#timer !== timer || generationId !== this.#generationId) return;
+      this.onErrorCode(errorCode);
+      if (errorCode !== ErrorCode.NONE && this.#rejoinReason === null) this.#fail(errorCode, null);
+    } catch (error) {
+      if (this.#timer !== timer) return;
+      cluster.options.logger.debug("no response to a heartbeat", { groupId, reason: messageOf(error) });
+    }
+    if (this.#generationId !== NO_GENERATION) this.#startHeartbeats();
+  }
+
+  #loseGeneration(code: number): void {
+    this.#losses++;
+    this.#generationId = NO_GENERATION;
+    this.#stopHeartbeats();
+    this.requestRejoin(`the coordinator responded with ${errorInfo(code).name}`);
+  }
+
+  #fail(code: number, detail: string | null): void {
+    this.#stopHeartbeats();
+    this.#failure = new BrokerError(`join group "${this.#parts.options.groupId}"`, code, detail);
+    this.#parts.onAttention();
+  }
+}
+
+/** A member whose metadata cannot be read subscribes to nothing. */
+function memberOf({ memberId, groupInstanceId, metadata }: JoinResponse["members"][number]): AssignorMember {
+  try {
+    return { memberId, groupInstanceId, subscription: decodeSubscription(metadata) };
+  } catch (error) {
+    if (!(error instanceof DecodeError)) throw error;
+    const nothing = { topics: new Set<string>(), userData: null, owned: new Map(), rackId: null };
+    return { memberId, groupInstanceId, subscription: { ...nothing, generationId: NO_GENERATION } };
+  }
+}

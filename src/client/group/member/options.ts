@@ -1,0 +1,69 @@
+/** The options of a group consumer. Names and defaults follow Kafka's Java client. */
+
+import type { FetcherOptions } from "../../consumer/options.ts";
+import type { Position } from "../../consumer/positions.ts";
+import type { Assignor } from "../assignors/assignor.ts";
+import type { AssignorName } from "../assignors/names.ts";
+import type { TopicPartitions } from "../consumer_protocol.ts";
+
+/** The options of a membership. */
+export interface MembershipOptions {
+  readonly groupId: string;
+  /** Makes the member a static one, which may restart without a rebalance (KIP-345); null for a dynamic member. */
+  readonly groupInstanceId: string | null;
+  /** In order of preference; the group uses one that all its members have. */
+  readonly assignors: readonly (AssignorName | Assignor)[];
+  /** The session timeout: without a heartbeat for so long the member is removed, in milliseconds. */
+  readonly sessionTimeoutMs: number;
+  /** How long members may take to join again, in milliseconds; also the longest time between two polls. */
+  readonly rebalanceTimeoutMs: number;
+  readonly heartbeatIntervalMs: number;
+}
+
+export const defaultMembershipOptions: Omit<MembershipOptions, "groupId"> = {
+  groupInstanceId: null,
+  assignors: ["range"],
+  sessionTimeoutMs: 45_000,
+  rebalanceTimeoutMs: 300_000,
+  heartbeatIntervalMs: 3_000,
+};
+
+/** Receives the changes of a member's partitions, between two polls. The next poll waits for the returned promise. */
+export interface RebalanceListener {
+  /**
+   * The member is about to join again, and keeps its partitions until {@link onAssigned} or {@link onRevoked}. Offsets
+   * that are committed between may be refused, because the generation ends at any time.
+   */
+  onJoining?(): void | Promise<void>;
+  /** The member's new partitions. */
+  onAssigned?(partitions: TopicPartitions): void | Promise<void>;
+  /** Partitions that other members will get; offsets can still be committed. */
+  onRevoked?(partitions: TopicPartitions): void | Promise<void>;
+  /** Partitions that other members may already have; offsets can no longer be committed. */
+  onLost?(partitions: TopicPartitions): void | Promise<void>;
+}
+
+/** The options of a consumer in a group. */
+export interface GroupConsumerOptions extends MembershipOptions {
+  readonly topics: readonly string[];
+  /** With "consumer" (KIP-848) the coordinator has the assignor, the session timeout and the heartbeat interval. */
+  readonly protocol: "classic" | "consumer";
+  /** The start position for partitions without a committed offset; those that are new are read from their start. */
+  readonly startAt: Position;
+  /** The interval of automatic commits, in milliseconds; null leaves them to the caller. */
+  readonly autoCommitIntervalMs: number | null;
+  /** How often the leader checks for new partitions, in milliseconds. */
+  readonly metadataMaxAgeMs: number;
+  readonly fetcher: Partial<FetcherOptions>;
+  readonly listener: RebalanceListener;
+}
+
+export const defaultGroupConsumerOptions: Omit<GroupConsumerOptions, "groupId" | "topics"> = {
+  ...defaultMembershipOptions,
+  protocol: "classic",
+  startAt: { at: "end" },
+  autoCommitIntervalMs: 5_000,
+  metadataMaxAgeMs: 60_000,
+  fetcher: {},
+  listener: {},
+};

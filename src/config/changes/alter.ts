@@ -1,0 +1,242 @@
+/**
+ * Checks and changes of the configs that clients set: CreateTopics, AlterConfigs and IncrementalAlterConfigs
+ * (KIP-339). A problem is a text in Kafka's words, for the error code INVALID_CONFIG.
+ */
+
+import { isClientMatch } from "./client_match.ts";
+import type { Definition } from "../definition.ts";
+import { baseName } from "../listeners/listener_prefix.ts";
+import {
+  brokerTable,
+  clientMetricsTable,
+  definitionIn,
+  groupTable,
+  type Table,
+  topicTable,
+} from "../table.ts";
+import { complaintAbout, formatValue, parseList, parseType, parseValue } from "../values.ts";
+
+/** Settings as a request has them; null is what a client sends for "no value". */
+export type RequestedSettings = ReadonlyMap<string, string | null>;
+
+function firstProblem(table: Table, kind: string, settings: RequestedSettings): string | null {
+  for (const [name, text] of settings) {
+    if (text === null) return `Null value not supported for ${kind} configs: ${name}`;
+    const definition = definitionIn(table, name);
+    if (definition === undefined) return `Unknown ${kind} config name: ${name}`;
+    const parsed = parseValue(name, definition, text);
+    if (!parsed.ok) return parsed.problem;
+  }
+  return null;
+}
+
+function numberIn(table: Table, settings: RequestedSettings, name: string): number {
+  return Number(settings.get(name) ?? definitionIn(table, name)?.fallback);
+}
+
+/** The error in a topic's own configs, or null. */
+export function validateTopicSettings(settings: RequestedSettings): string | null {
+  const problem = firstProblem(topicTable, "topic", settings);
+  if (problem !== null) return problem;
+  const min = numberIn(topicTable, settings, "min.compaction.lag.ms");
+  const max = numberIn(topicTable, settings, "max.compaction.lag.ms");
+  if (min > max) {
+    return `conflict topic config setting min.compaction.lag.ms (${min}) > max.compaction.lag.ms (${max})`;
+  }
+  return null;
+}
+
+/**
+ * The error in a group's own configs, or null. `bound` returns the limits of brokers for all groups, by names such as
+ * `group.consumer.max.session.timeout.ms`, and null for unknown names.
+ */
+export function validateGroupSettings(settings: RequestedSettings, bound: Bound): string | null {
+  return firstProblem(groupTable, "group", settings) ?? boundsProblem(settings, bound) ??
+    heartbeatProblem(settings, bound);
+}
+
+/** Returns a broker's limit for all groups. */
+type Bound = (name: string) => number | null;
+
+function boundsProblem(settings: RequestedSettings, bound: Bound): string | null {
+  for (const [name, text] of settings) {
+    const [protocol, ...rest] = name.replace(/^group\./, "").split(".");
+    // `num.standby.replicas` is bounded by `max.standby.replicas`.
+    const what = rest.join(".").replace(/^num\./, "");
+    const [min, max] = ["min", "max"].map((end) => `group.${protocol}.${end}.${what}`);
+    const [least, most] = [bound(min!), bound(max!)];
+    const value = Number(text);
+    if (least !== null && value < least) return `${name} must be greater than or equal to ${min} (${least})`;
+    if (most !== null && value > most) return `${name} must be less than or equal to ${max} (${most})`;
+  }
+  return null;
+}
+
+/** A member whose session ends before its next heartbeat could never stay in the group. */
+function heartbeatProblem(settings: RequestedSettings, bound: Bound): string | null {
+  for (const protocol of ["consumer", "share", "streams"]) {
+    const [session, heartbeat] = [`${protocol}.session.timeout.ms`, `${protocol}.heartbeat.interval.ms`];
+    if (!settings.has(session) && !settings.has(heartbeat)) continue;
+    const valueOf = (name: string) => Number(settings.get(name) ?? bound(`group.${name}`));
+    if (valueOf(session) <= valueOf(heartbeat)) return `${session} must be greater than ${heartbeat}`;
+  }
+  return null;
+}
+
+/** The error in the configs of a client metrics subscription, or null. */
+export function validateClientMetricsSettings(settings: RequestedSettings): string | null {
+  const problem = firstProblem(clientMetricsTable, "client metrics", settings);
+  if (problem !== null) return problem;
+  for (const name of ["match", "metrics"]) {
+    const entries = parseList(settings.get(name) ?? "");
+    if (entries.includes("")) return `Configuration '${name}' values must not be empty.`;
+    const illegal = name === "match" ? entries.find((entry) => !isClientMatch(entry)) : undefined;
+    if (illegal !== undefined) return `Illegal client matching pattern: ${illegal}`;
+  }
+  return null;
+}
+
+/**
+ * Whether the configs of a client metrics subscription make the request invalid for Kafka, and not only a config:
+ * unknown names do, and numbers out of range.
+ */
+export function isInvalidSubscription(settings: RequestedSettings): boolean {
+  return [...settings].some(([name, text]) => {
+    const definition = definitionIn(clientMetricsTable, name);
+    if (definition === undefined) return true;
+    const parsed = parseType(definition, text ?? "");
+    return parsed.ok && complaintAbout(definition, parsed.value) !== null;
+  });
+}
+
+const PER_IP = "max.connections.per.ip";
+const PER_IP_OVERRIDES = "max.connections.per.ip.overrides";
+/** What can be set for a listener of all brokers at once. */
+const clusterWideOfListeners: ReadonlySet<string> = new Set([
+  "max.connection.creation.rate",
+  "max.connections",
+  "num.network.threads",
+]);
+const perListenerOnly = /^ssl\.(keystore\.|truststore\.|key\.password$)/;
+
+function listed(names: readonly string[]): string {
+  return `[${names.join(", ")}]`;
+}
+
+/**
+ * The error in dynamic configs of one broker, or (`scope` "cluster") of all brokers, or null. As in Kafka, unknown
+ * names are allowed, because they may belong to a plugin.
+ */
+export function validateBrokerSettings(
+  settings: RequestedSettings,
+  scope: "broker" | "cluster",
+  bound: Bound = () => null,
+): string | null {
+  const known = new Map<string, Definition>();
+  for (const name of settings.keys()) {
+    const definition = definitionIn(brokerTable, baseName(name));
+    if (definition !== undefined) known.set(name, definition);
+  }
+  const fixed = [...known].filter(([, { update }]) => update === undefined).map(([name]) => name);
+  if (fixed.length > 0) return `Cannot update these configs dynamically: ${listed(fixed)}`;
+  const bare = [...known.keys()].filter((name) => perListenerOnly.test(name));
+  if (bare.length > 0) {
+    return "These security configs can be dynamically updated only per-listener using the listener prefix: " +
+      listed(bare);
+  }
+  for (const [name, definition] of known) {
+    const text = settings.get(name) ?? null;
+    if (text === null) return `Null value not supported for broker configs: ${name}`;
+    const parsed = parseValue(name, definition, text);
+    if (!parsed.ok) return parsed.problem;
+  }
+  if (Number(settings.get(PER_IP) ?? 1) === 0 && !settings.get(PER_IP_OVERRIDES)) {
+    return `${PER_IP} can be 0 only if ${PER_IP_OVERRIDES} is also set; otherwise no client could connect.`;
+  }
+  const problem = boundsProblem(settings, bound);
+  if (problem !== null || scope === "broker") return problem;
+  const perBroker = [...known].filter(([name, { update }]) =>
+    update === "per-broker" || (name !== baseName(name) && !clusterWideOfListeners.has(baseName(name)))
+  );
+  if (perBroker.length === 0) return null;
+  const names = listed(perBroker.map(([name]) => name));
+  return `Cannot update these configs at default cluster level, broker id must be specified: ${names}`;
+}
+
+/** The operations of IncrementalAlterConfigs, numbered as in the request. */
+export const AlterOperation = { set: 0, delete: 1, append: 2, subtract: 3 } as const;
+export type AlterOperation = (typeof AlterOperation)[keyof typeof AlterOperation];
+
+/** One change that IncrementalAlterConfigs asks for. */
+export interface RequestedChange {
+  readonly name: string;
+  /** One of {@link AlterOperation}; others are refused. */
+  readonly operation: number;
+  readonly value: string | null;
+}
+
+/** The changed settings, or the error. */
+export type Altered =
+  | { readonly ok: true; readonly settings: ReadonlyMap<string, string> }
+  | { readonly ok: false; readonly problem: string };
+
+/** The kinds of resources that have configs of their own. */
+export type ResourceKind = "topic" | "broker" | "group" | "client-metrics";
+
+const tables: Readonly<Record<ResourceKind, Table>> = {
+  "topic": topicTable,
+  "broker": brokerTable,
+  "group": groupTable,
+  "client-metrics": clientMetricsTable,
+};
+
+function alteredList(definition: Definition, current: string | undefined, change: RequestedChange): string {
+  const elements = parseList(current ?? formatValue("list", definition.fallback) ?? "");
+  const named = new Set(parseList(change.value ?? ""));
+  if (change.operation === AlterOperation.subtract) {
+    return elements.filter((element) => !named.has(element)).join(",");
+  }
+  const before = new Set(elements);
+  return [...elements, ...[...named].filter((element) => !before.has(element))].join(",");
+}
+
+/**
+ * Applies the changes of IncrementalAlterConfigs to a resource's own settings. The result still needs the validate
+ * function of its kind.
+ */
+export function applyChanges(
+  kind: ResourceKind,
+  current: ReadonlyMap<string, string>,
+  changes: readonly RequestedChange[],
+): Altered {
+  const settings = new Map(current);
+  for (const change of changes) {
+    const { name, operation, value } = change;
+    if (operation === AlterOperation.delete) {
+      settings.delete(name);
+      continue;
+    }
+    if (value === null) {
+      return { ok: false, problem: `Null value not supported for ${kind} configs: ${name}` };
+    }
+    if (operation === AlterOperation.set) {
+      settings.set(name, value);
+      continue;
+    }
+    if (operation !== AlterOperation.append && operation !== AlterOperation.subtract) {
+      return { ok: false, problem: `Unknown operation ${operation} for config ${name}` };
+    }
+    const definition = definitionIn(tables[kind], baseName(name));
+    if (definition?.type !== "list") {
+      const verb = operation === AlterOperation.append ? "APPEND" : "SUBTRACT";
+      return { ok: false, problem: `Can't ${verb} to key ${name} because its type is not LIST.` };
+    }
+    settings.set(name, alteredList(definition, settings.get(name), change));
+  }
+  return { ok: true, settings };
+}
+
+/** Whether a request names a config twice, so that its value is ambiguous. */
+export function hasRepeatedKeys(configs: readonly { readonly name: string }[]): boolean {
+  return new Set(configs.map(({ name }) => name)).size < configs.length;
+}

@@ -1,0 +1,68 @@
+/** What a topic's configs must fulfil together for remote storage (KIP-405, KIP-950), in Kafka's words. */
+
+import { type TopicConfig, topicTable } from "../table.ts";
+import { parseValue } from "../values.ts";
+
+/** Whether the settings of a topic turn remote storage on, also on a node that has none. */
+export function asksForTiering(settings: ReadonlyMap<string, string | null> | null): boolean {
+  const name = "remote.storage.enable";
+  const parsed = parseValue(name, topicTable[name], settings?.get(name) ?? "false");
+  return parsed.ok && parsed.value === true;
+}
+
+/** Why a topic cannot have these configs, or null. `before` is what it had; null for a new topic. */
+export function tieringProblem(topic: TopicConfig, before: TopicConfig | null): string | null {
+  if (!topic["remote.storage.enable"]) {
+    const isTurnedOff = before?.["remote.storage.enable"] === true;
+    return isTurnedOff && !topic["remote.log.delete.on.disable"] ? KEEPS_REMOTE_DATA : null;
+  }
+  if (topic["cleanup.policy"].includes("compact")) {
+    return "Remote log storage only supports topics with cleanup.policy=delete or cleanup.policy being an empty list.";
+  }
+  for (const rule of [excess, lag, difference]) {
+    const problem = rule(topic, "bytes") ?? rule(topic, "ms");
+    if (problem !== null) return problem;
+  }
+  return null;
+}
+
+/** Why no topic can have `remote.storage.enable` on a node without `remote.storage.url`. */
+export const NO_REMOTE_STORAGE =
+  "Tiered Storage functionality is disabled in the broker. Topic cannot be configured with remote log storage. " +
+  "Set remote.storage.url on all nodes first.";
+
+const KEEPS_REMOTE_DATA =
+  "It is invalid to disable remote storage without deleting remote data. If you want to keep the remote data and " +
+  "turn to read only, please set `remote.storage.enable=true,remote.log.copy.disable=true`. If you want to disable " +
+  "remote storage and delete all remote data, please set " +
+  "`remote.storage.enable=false,remote.log.delete.on.disable=true`.";
+
+type Unit = "bytes" | "ms";
+
+/** The disk keeps no more than the topic. -2 takes the other value, and -1 is no limit. */
+function excess(topic: TopicConfig, unit: Unit): string | null {
+  const [local, total] = [`local.retention.${unit}`, `retention.${unit}`] as const;
+  const [value, most] = [topic[local], topic[total]];
+  if (value === -2 || most === -1 || (value !== -1 && value <= most)) return null;
+  const reason = value === -1
+    ? `Value must not be -1 as ${total} value is set as ${most}.`
+    : `Value must not be more than ${total} property value: ${most}`;
+  return `Invalid value ${value} for configuration ${local}: ${reason}`;
+}
+
+/** What waits longer than the disk keeps it would have to stay there longer. */
+function lag(topic: TopicConfig, unit: Unit): string | null {
+  const [name, local] = [`remote.copy.lag.${unit}`, `local.retention.${unit}`] as const;
+  const value = topic[name];
+  const most = topic[local] === -2 ? topic[`retention.${unit}`] : topic[local];
+  if (value <= 0 || most < 0 || value <= most) return null;
+  return `Invalid value ${value} for configuration ${name}: Value must not exceed ${local} (effective value: ${most})`;
+}
+
+/** Without copies the disk keeps all that the topic keeps. */
+function difference(topic: TopicConfig, unit: Unit): string | null {
+  const [local, total] = [`local.retention.${unit}`, `retention.${unit}`] as const;
+  if (!topic["remote.log.copy.disable"] || topic[local] === -2 || topic[local] === topic[total]) return null;
+  return `When \`remote.log.copy.disable\` is set to true, the \`${local}\` and \`${total}\` must be set to the ` +
+    "identical value because there will be no more logs copied to the remote storage.";
+}

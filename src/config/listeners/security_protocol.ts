@@ -1,0 +1,23 @@
+/** Finds the security protocol of a listener, as Kafka does (KIP-103). */
+
+import type { BrokerConfig } from "../broker_config.ts";
+import { type SecurityProtocol, securityProtocolNamed } from "../changes/rules.ts";
+
+/** The protocol of the listener `name` in `listener.security.protocol.map`; undefined when it is missing. */
+export function mappedProtocol(config: BrokerConfig, name: string): SecurityProtocol | undefined {
+  for (const entry of config.get("listener.security.protocol.map").split(",")) {
+    const colon = entry.lastIndexOf(":");
+    if (entry.slice(0, colon).trim().toUpperCase() === name.toUpperCase()) {
+      return securityProtocolNamed(entry.slice(colon + 1));
+    }
+  }
+  return undefined;
+}
+
+/**
+ * The protocol of the listener `name`: from the map, or else the protocol with the same name. Other listeners use
+ * PLAINTEXT, as Kafka's CONTROLLER does without an entry in the map.
+ */
+export function securityProtocolOf(config: BrokerConfig, name: string): SecurityProtocol {
+  return mappedProtocol(config, name) ?? securityProtocolNamed(name) ?? "PLAINTEXT";
+}

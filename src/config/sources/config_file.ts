@@ -1,0 +1,47 @@
+/** A config file, whatever its name: Kafka's own format or YAML, in the encodings that editors save. */
+
+import { UsageError } from "../../core/errors.ts";
+import { latin1Of, textOfFile } from "../../core/text/text_file.ts";
+import { parseProperties } from "./properties_file.ts";
+import { parseYamlConfig } from "./yaml_file.ts";
+
+/** A file as it was found. */
+export interface ConfigFile {
+  readonly name: string;
+  readonly content: Uint8Array | string;
+}
+
+/** The settings of a config file, and whether it is in Kafka's format. */
+export interface ConfigFileEntries {
+  readonly isKafkas: boolean;
+  readonly entries: ReadonlyMap<string, string>;
+}
+
+/** A line that only a .properties file has: `name=value`, not inside of anything. */
+const assignment = /^[A-Za-z][\w.-]*[ \t]*=/m;
+/** A line that only YAML has: a name that ends with a colon and a space, or a marker. */
+const yamlLine = /^(---|\{|[A-Za-z"'][\w.\-"']*:([ \t]|$))/m;
+
+/** Reads a config file. Throws {@link UsageError} with its name when it cannot be one. */
+export async function readConfigFile({ name, content }: ConfigFile): Promise<ConfigFileEntries> {
+  let text = typeof content === "string" ? content.replace(/^\uFEFF/, "") : textOfFile(content);
+  const isNamedKafkas = /\.properties$/i.test(name);
+  if (text === null) {
+    const single = latin1Of(content as Uint8Array);
+    if (single.includes("\0") || !(isNamedKafkas || assignment.test(single))) {
+      throw new UsageError(`config file ${name}: is neither UTF-8 nor UTF-16; save it as UTF-8`);
+    }
+    text = single;
+  }
+  // A carriage return alone ends a line in both formats, and the YAML parser does not know that.
+  text = text.replace(/\r\n?/g, "\n");
+  if (assignment.test(text) || (isNamedKafkas && !yamlLine.test(text))) {
+    return { isKafkas: true, entries: parseProperties(text) };
+  }
+  try {
+    return { isKafkas: isNamedKafkas, entries: await parseYamlConfig(text) };
+  } catch (error) {
+    if (error instanceof UsageError) throw new UsageError(`config file ${name}: ${error.message}`);
+    throw error;
+  }
+}

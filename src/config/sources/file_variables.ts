@@ -1,0 +1,74 @@
+/**
+ * Variables in a config file, such as `${env:PASSWORD}`. Their values come from the providers that `config.providers`
+ * names (KIP-297, KIP-421): those that Kafka has itself, as all others are Java classes.
+ */
+
+import { UsageError } from "../../core/errors.ts";
+import { anyText } from "../../core/text/text_file.ts";
+import { baseName } from "../listeners/listener_prefix.ts";
+import { parseProperties } from "./properties_file.ts";
+import { brokerTable, definitionIn } from "../table.ts";
+import { parseList } from "../values.ts";
+
+/** Where the values are. */
+export interface VariableSources {
+  readonly environment?: Readonly<Record<string, string | undefined>>;
+  readonly readFile?: (path: string) => Uint8Array;
+}
+
+/** `${PROVIDER:KEY}` or `${PROVIDER:PATH:KEY}`. */
+const variable = /\$\{([^}:]*):(?:([^}:]*):)?([^}]*)\}/g;
+
+type ValueOf = (place: { path: string; key: string }, sources: VariableSources) => string | undefined;
+
+const PACKAGE = "org.apache.kafka.common.config.provider.";
+const classes: ReadonlyMap<string, ValueOf> = new Map([
+  [`${PACKAGE}EnvVarConfigProvider`, ({ key }, { environment }) => environment?.[key]],
+  [
+    `${PACKAGE}FileConfigProvider`,
+    ({ path, key }, { readFile }) => readFile && parseProperties(anyText(readFile(path))).get(key),
+  ],
+  [
+    `${PACKAGE}DirectoryConfigProvider`,
+    ({ path, key }, { readFile }) => readFile && anyText(readFile(`${path}/${key}`)),
+  ],
+]);
+
+/**
+ * The settings with the values of their variables. Throws {@link UsageError} for a variable without one in a config that
+ * acts; others stay as they are written, so that files with settings of other programs start here.
+ */
+export function withVariables(
+  entries: ReadonlyMap<string, string>,
+  sources: VariableSources,
+): ReadonlyMap<string, string> {
+  const providers = new Map(
+    parseList(entries.get("config.providers") ?? "").map((name) => [name, `config.providers.${name}.class`]),
+  );
+  const settings = new Map<string, string>();
+  for (const [name, text] of entries) {
+    if ([...providers.values()].includes(name)) continue;
+    const resolved = text.replace(
+      variable,
+      (whole, provider: string, path: string | undefined, key: string) => {
+        const setting = providers.get(provider);
+        if (setting === undefined) return whole;
+        // Nothing is read for settings without effect.
+        if (definitionIn(brokerTable, baseName(name))?.acts !== true) return whole;
+        const className = (entries.get(setting) ?? "").trim();
+        const valueOf = classes.get(className);
+        const value = valueOf?.({ path: path ?? "", key }, sources);
+        if (value !== undefined) return value;
+        if (valueOf === undefined) {
+          throw new UsageError(
+            `${setting}: unsupported provider "${className}", which ${name} needs; expected one of ` +
+              [...classes.keys()].join(", "),
+          );
+        }
+        throw new UsageError(`${name}: no value found for ${whole}`);
+      },
+    );
+    settings.set(name, resolved);
+  }
+  return settings;
+}

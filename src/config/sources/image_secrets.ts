@@ -1,0 +1,33 @@
+/** Reads key stores and their passwords as Kafka's container images do: from the names of secret files. */
+
+import { savedText } from "../../core/text/text_file.ts";
+
+const DIRECTORY = "/etc/kafka/secrets";
+
+/** Variables with the name of a file, and those that take its path or its content. */
+const files: Readonly<Record<string, { readonly path?: string; readonly content?: string }>> = {
+  KAFKA_SSL_KEYSTORE_FILENAME: { path: "KAFKA_SSL_KEYSTORE_LOCATION" },
+  KAFKA_SSL_KEYSTORE_CREDENTIALS: { content: "KAFKA_SSL_KEYSTORE_PASSWORD" },
+  KAFKA_SSL_KEY_CREDENTIALS: { content: "KAFKA_SSL_KEY_PASSWORD" },
+  KAFKA_SSL_TRUSTSTORE_FILENAME: { path: "KAFKA_SSL_TRUSTSTORE_LOCATION" },
+  KAFKA_SSL_TRUSTSTORE_CREDENTIALS: { content: "KAFKA_SSL_TRUSTSTORE_PASSWORD" },
+};
+
+/** The environment with the content of the files instead of their names. Throws what `readFile` throws. */
+export function withImageSecrets(
+  environment: Readonly<Record<string, string | undefined>>,
+  disk: { readFile(path: string): Uint8Array },
+): Readonly<Record<string, string | undefined>> {
+  const all = { ...environment };
+  for (const [variable, { path, content }] of Object.entries(files)) {
+    const name = environment[variable];
+    if (!name) continue;
+    delete all[variable];
+    const place = `${DIRECTORY}/${name}`;
+    if (path !== undefined) all[path] ??= place;
+    if (content !== undefined) {
+      all[content] ??= savedText(place, disk.readFile(place)).replace(/[\r\n]+$/, "");
+    }
+  }
+  return all;
+}

@@ -1,0 +1,237 @@
+/**
+ * Combines the static configs of a node: flags override SLUICE_ variables, these the variables of Kafka's images,
+ * these the file, and the file the defaults. All invalid values and unknown names are reported together, each with
+ * the expected form.
+ */
+
+import { UsageError } from "../../core/errors.ts";
+import { awsSettings } from "./aws_variables.ts";
+import { BrokerConfig, type StaticOrigin, type StaticSetting } from "../broker_config.ts";
+import { type ConfigFile, readConfigFile } from "./config_file.ts";
+import type { Definition } from "../definition.ts";
+import { withVariables } from "./file_variables.ts";
+import { parseHumanValue } from "./human_values.ts";
+import { imageSettings } from "./image_variables.ts";
+import { jaasFileSettings } from "./jaas_file.ts";
+import { baseName } from "../listeners/listener_prefix.ts";
+import { withoutPluginStorage } from "./plugin_storage.ts";
+import { withoutQuotes } from "./properties_file.ts";
+import { nearest } from "../suggest.ts";
+import { brokerTable, definitionIn, sameMeaning, topicTable } from "../table.ts";
+import { formatValue } from "../values.ts";
+
+/** The sources of {@link loadConfig}, all optional. */
+export interface ConfigSources {
+  /** Config names and values from the command line. */
+  readonly flags?: Iterable<readonly [string, string]>;
+  /** The process's environment: names that begin with SLUICE_, and what Kafka's container images understand. */
+  readonly environment?: Readonly<Record<string, string | undefined>>;
+  /** The config file: YAML or Kafka's format. */
+  readonly file?: ConfigFile;
+  /** A config file with lower priority, named by SLUICE_CONFIG: the defaults of a container image. */
+  readonly defaults?: ConfigFile;
+  /** Reads the files that KAFKA_OPTS and variables in the config file name. */
+  readonly readFile?: (path: string) => Uint8Array;
+}
+
+export interface LoadedConfig {
+  readonly config: BrokerConfig;
+  /** Warnings about ignored settings. */
+  readonly warnings: readonly string[];
+  /** Notes about the source of settings, except flags. */
+  readonly notes: readonly string[];
+}
+
+/** Names of the environment that begin with SLUICE_ and are not configs. */
+const otherVariables = new Set([
+  ...["SLUICE_BOOTSTRAP", "SLUICE_CLIENT_CONFIG", "SLUICE_CONFIG", "SLUICE_CONTEXT", "SLUICE_DEBUG"],
+  ...["SLUICE_NEW_PASSWORD", "SLUICE_PASSWORD", "SLUICE_REGISTRY"],
+]);
+/** Variables that Kubernetes sets for a service named sluice. */
+const kubernetesVariable = /^SLUICE_(.+_)?(SERVICE_(HOST|PORT)|PORT)(_.+)?$/;
+
+/** The variable that sets a config: `log.segment.bytes` is SLUICE_LOG_SEGMENT_BYTES. */
+export function environmentName(configName: string): string {
+  return `SLUICE_${configName.replaceAll(".", "_").toUpperCase()}`;
+}
+
+/** A file with more unknown names than this is no config file, and suggestions would not help. */
+const MAX_SUGGESTIONS = 20;
+
+function unknownName(name: string, suggests: boolean): string {
+  const topicRow = definitionIn(topicTable, name);
+  if (topicRow?.broker !== undefined) {
+    return `${name}: is a topic config; the broker-wide default for it is ${topicRow.broker}`;
+  }
+  const suggestion = suggests ? nearest(name, Object.keys(brokerTable)) : null;
+  return `${name}: unknown config` + (suggestion === null ? "" : `; did you mean ${suggestion}?`);
+}
+
+class Layers {
+  readonly settings = new Map<string, StaticSetting>();
+  readonly problems: string[] = [];
+  readonly warnings: string[] = [];
+  #advertisedByDefault: StaticSetting | undefined;
+  #unknownNames = 0;
+
+  /** Adds settings that override the existing ones. */
+  add(origin: StaticOrigin, entries: Iterable<readonly [string, string]>, unknown: "refuse" | "warn"): void {
+    const added = new Map<string, StaticSetting>();
+    for (const [name, text] of withoutPluginStorage(entries)) {
+      const definition: Definition | undefined = definitionIn(brokerTable, baseName(name));
+      if (definition === undefined) {
+        (unknown === "warn" ? this.warnings : this.problems).push(
+          unknownName(name, ++this.#unknownNames <= MAX_SUGGESTIONS),
+        );
+        continue;
+      }
+      const parsed = parseHumanValue(name, definition, text);
+      if (!parsed.ok) this.problems.push(parsed.problem);
+      else {
+        const plain = formatValue(definition.type, parsed.value, { parsedFrom: text });
+        added.set(name, { text: plain ?? "", origin });
+      }
+    }
+    this.#coverSynonyms(added);
+    for (const [name, setting] of added) this.settings.set(name, setting);
+  }
+
+  /** Adds the file with the defaults of a container image or a machine. */
+  addDefaults(entries: Iterable<readonly [string, string]>): void {
+    this.add("file", entries, "refuse");
+    this.#advertisedByDefault = this.settings.get("advertised.listeners");
+  }
+
+  /** `broker.id` is the older name of `node.id`. */
+  settleNodeId(): void {
+    const [old, id] = ["broker.id", "node.id"].map((name) => this.settings.get(name));
+    if (old === undefined || Number(old.text) < 0) return;
+    if (id === undefined) this.settings.set("node.id", old);
+    else if (id.text !== old.text) {
+      this.problems.push(`broker.id: "${old.text}" differs from node.id "${id.text}"; set only node.id`);
+    }
+  }
+
+  /** Takes what Amazon's tools are told, where remote storage is a bucket and nothing else is said. */
+  addAwsVariables(environment: NonNullable<ConfigSources["environment"]>): void {
+    if (this.settings.get("remote.storage.url")?.text.startsWith("s3:") !== true) return;
+    const isKeySet = this.settings.has("remote.storage.access.key.id");
+    const isOfKey = (name: string) => /\.(secret\.access\.key|session\.token)$/.test(name);
+    const unset = awsSettings(environment)
+      .filter(([name]) => !this.settings.has(name) && !(isKeySet && isOfKey(name)));
+    this.add("environment", unset, "refuse");
+  }
+
+  /** Whoever asks for remote storage as Kafka is asked must not go without. */
+  checkRemoteStorage(): void {
+    const name = "remote.log.storage.system.enable";
+    if (this.settings.get(name)?.text !== "true" || this.settings.has("remote.storage.url")) return;
+    this.problems.push(
+      `${name}: is true, but remote.storage.url is missing; set it to the location of the remote storage`,
+    );
+  }
+
+  /** A log.retention.hours flag must win over a log.retention.ms in the file, although ms is the stronger name. */
+  #coverSynonyms(added: ReadonlyMap<string, StaticSetting>): void {
+    for (const names of sameMeaning) {
+      if (!names.some((name) => added.has(name))) continue;
+      for (const name of names) this.settings.delete(name);
+    }
+    if (added.has("node.id")) this.settings.delete("broker.id");
+    if (added.has("broker.id")) this.settings.delete("node.id");
+    // The default names the default listeners, and does not fit others.
+    const advertised = this.settings.get("advertised.listeners");
+    if (added.has("listeners") && advertised !== undefined && advertised === this.#advertisedByDefault) {
+      this.settings.delete("advertised.listeners");
+    }
+  }
+}
+
+function environmentEntries(environment: NonNullable<ConfigSources["environment"]>, warnings: string[]) {
+  const entries: [string, string][] = [];
+  const configNames = new Map(Object.keys(brokerTable).map((name) => [environmentName(name), name]));
+  for (const [variable, text] of Object.entries(environment)) {
+    if (!variable.startsWith("SLUICE_") || text === undefined || otherVariables.has(variable)) continue;
+    const name = configNames.get(variable);
+    if (name !== undefined) {
+      entries.push([name, text]);
+    } else if (!kubernetesVariable.test(variable)) {
+      const suggestion = nearest(variable, configNames.keys());
+      const hint = suggestion === null ? "" : `; did you mean ${suggestion}?`;
+      warnings.push(`environment variable ${variable}: unknown config${hint}`);
+    }
+  }
+  return entries;
+}
+
+/**
+ * Combines all sources. Throws {@link UsageError} with one line for each invalid value and unknown name. Unknown
+ * names in a .properties file and in the environment only cause warnings, because they may belong to other programs.
+ */
+export async function loadConfig(sources: ConfigSources = {}): Promise<LoadedConfig> {
+  const layers = new Layers();
+  const notes: string[] = [];
+  const { defaults, file, environment, flags } = sources;
+  if (defaults !== undefined) layers.addDefaults((await readConfigFile(defaults)).entries);
+  let hasListeners = false;
+  if (file !== undefined) {
+    const { entries: written, isKafkas } = await readConfigFile(file);
+    const unquoted = isKafkas
+      ? withoutQuotes(written, mayHaveQuotes(sources))
+      : { entries: written, warnings: [] };
+    layers.warnings.push(...unquoted.warnings);
+    const entries = withVariables(unquoted.entries, sources);
+    hasListeners = entries.has("listeners");
+    refuseZooKeeper(file.name, entries);
+    layers.add("file", entries, isKafkas ? "warn" : "refuse");
+    notes.push(`loaded configs from ${file.name}`);
+  }
+  if (environment !== undefined) {
+    const { entries, taken, unknown } = imageSettings(environment, hasListeners);
+    layers.add("environment", entries, "refuse");
+    if (taken.length > 0) {
+      notes.push(`loaded configs from the environment variables of Kafka's images: ${taken.join(", ")}`);
+    }
+    if (unknown.length > 0) {
+      layers.warnings.push(`environment: ignored unknown configs: ${unknown.join(", ")}`);
+    }
+    layers.add("environment", environmentEntries(environment, layers.warnings), "refuse");
+  }
+  if (flags !== undefined) layers.add("flag", flags, "refuse");
+  layers.settleNodeId();
+  if (environment !== undefined) layers.addAwsVariables(environment);
+  layers.checkRemoteStorage();
+  const options = environment?.["KAFKA_OPTS"];
+  if (options !== undefined && sources.readFile !== undefined && layers.problems.length === 0) {
+    const jaas = jaasFileSettings(options, new BrokerConfig(new Map(layers.settings)), sources.readFile);
+    layers.add("file", jaas.entries, "refuse");
+    layers.warnings.push(...jaas.warnings);
+    notes.push(...jaas.notes);
+  }
+  if (layers.problems.length > 0) throw new UsageError(layers.problems.join("\n"));
+  return { config: new BrokerConfig(layers.settings), warnings: layers.warnings, notes };
+}
+
+/** A password may have quotes, and so may a directory in which an earlier start has stored data. */
+function mayHaveQuotes({ readFile }: ConfigSources) {
+  const hasData = (directory: string) => {
+    try {
+      return readFile?.(`${directory.trim()}/meta.properties`) !== undefined;
+    } catch {
+      return false;
+    }
+  };
+  return (name: string, value: string) =>
+    /(^|\.)log\.dirs?$/.test(name)
+      ? value.split(",").some(hasData)
+      : definitionIn(brokerTable, baseName(name))?.type === "password";
+}
+
+/** Such a broker had its metadata in ZooKeeper. Without it the node would start another, empty cluster. */
+function refuseZooKeeper(file: string, entries: ReadonlyMap<string, string>): void {
+  if (!entries.has("zookeeper.connect") || entries.has("process.roles")) return;
+  throw new UsageError(
+    `config file ${file}: zookeeper.connect is not supported, because Sluice does not use ZooKeeper; ` +
+      "migrate the cluster to KRaft with Kafka 3.9 first, or remove this line for a new cluster",
+  );
+}

@@ -1,0 +1,64 @@
+/**
+ * Where Aiven's plugin for Kafka has its objects, from its configs: a broker that takes over the config file of a Kafka
+ * with it finds them without another word.
+ */
+
+import { UsageError } from "../../core/errors.ts";
+import type { BrokerConfigName } from "../table.ts";
+
+const PREFIX = "rsm.config.";
+
+/** The plugin's configs that have the same meaning under another name here. */
+const renamed: Readonly<Record<string, BrokerConfigName>> = {
+  "storage.s3.region": "remote.storage.region",
+  "storage.s3.endpoint.url": "remote.storage.endpoint",
+  "storage.s3.path.style.access.enabled": "remote.storage.path.style",
+  "storage.aws.access.key.id": "remote.storage.access.key.id",
+  "storage.aws.secret.access.key": "remote.storage.secret.access.key",
+  "storage.aws.session.token": "remote.storage.session.token",
+  "storage.aws.credentials.file": "remote.storage.credentials.file",
+};
+
+/** What makes up the URL here. */
+const places = ["storage.s3.bucket.name", "storage.root", "key.prefix", "storage.backend.class"];
+
+/** Whether a config of the plugin says where its objects are. */
+export function isPluginStorage(name: string): boolean {
+  const own = name.slice(PREFIX.length);
+  return name.startsWith(PREFIX) && (own in renamed || places.includes(own));
+}
+
+/** The entries with the configs of remote storage in place of the plugin's. Throws UsageError. */
+export function withoutPluginStorage(
+  entries: Iterable<readonly [string, string]>,
+): (readonly [string, string])[] {
+  const all = [...entries];
+  const found = new Map(
+    all.filter(([name]) => isPluginStorage(name)).map(([name, text]) => [name.slice(PREFIX.length), text]),
+  );
+  if (found.size === 0) return all;
+  const others = all.filter(([name]) => !isPluginStorage(name));
+  const isSet = (name: string) => others.some(([other]) => other === name);
+  const url = urlOf(found);
+  const taken = [...found].flatMap(([name, text]): [string, string][] =>
+    renamed[name] === undefined ? [] : [[renamed[name], text]]
+  );
+  if (url !== null) taken.push(["remote.storage.url", url]);
+  return [...others, ...taken.filter(([name]) => !isSet(name))];
+}
+
+function urlOf(found: ReadonlyMap<string, string>): string | null {
+  const prefix = found.get("key.prefix") ?? "";
+  if (prefix !== "" && !prefix.endsWith("/")) {
+    throw new UsageError(`rsm.config.key.prefix: invalid value "${prefix}"; expected a trailing slash`);
+  }
+  const [bucket, folder] = [found.get("storage.s3.bucket.name"), found.get("storage.root")];
+  if (bucket !== undefined) return `s3://${bucket}/${prefix.slice(0, -1)}`;
+  if (folder !== undefined) return `file://${folder.replace(/\/$/, "")}/${prefix.slice(0, -1)}`;
+  const backend = found.get("storage.backend.class");
+  if (backend === undefined) return null;
+  throw new UsageError(
+    `rsm.config.storage.backend.class: unsupported backend "${backend}"; expected ` +
+      "the S3 or file system backend",
+  );
+}

@@ -1,0 +1,59 @@
+/** YAML config files: Kafka's dotted names, flat or nested in maps. */
+
+import { messageOf, UsageError } from "../../core/errors.ts";
+
+function scalarText(value: unknown): string | null {
+  if (typeof value === "string") return value;
+  if (typeof value === "number" || typeof value === "bigint" || typeof value === "boolean") {
+    return String(value);
+  }
+  return null;
+}
+
+function flatten(path: string, value: unknown, found: Map<string, string>): void {
+  if (value === null || value === undefined) return;
+  const text = scalarText(value);
+  if (text !== null || Array.isArray(value)) {
+    const elements = text === null ? (value as unknown[]).map(scalarText) : [text];
+    if (elements.includes(null)) {
+      throw new UsageError(`${path}: a list in the config file may contain only strings`);
+    }
+    if (found.has(path)) throw new UsageError(`${path}: set twice in the config file`);
+    found.set(path, elements.join(","));
+    return;
+  }
+  for (const [key, inner] of Object.entries(value as Record<string, unknown>)) {
+    flatten(path === "" ? key : `${path}.${key}`, inner, found);
+  }
+}
+
+function refuseRepeated(names: readonly string[]): void {
+  const seen = new Set<string>();
+  for (const name of names) {
+    if (seen.has(name)) throw new UsageError(`${name}: set twice in the config file`);
+    seen.add(name);
+  }
+}
+
+/** The names and values of a YAML config file. Throws {@link UsageError} when it is not one. */
+export async function parseYamlConfig(text: string): Promise<Map<string, string>> {
+  const { parseDocument, visit } = await import("yaml");
+  let root: unknown;
+  try {
+    // Its own check of the keys compares each with all others.
+    const document = parseDocument(text, { intAsBigInt: true, uniqueKeys: false });
+    const [problem] = document.errors;
+    if (problem !== undefined) throw problem;
+    visit(document, { Map: (_, { items }) => refuseRepeated(items.map(({ key }) => String(key))) });
+    root = document.toJS();
+  } catch (error) {
+    if (error instanceof UsageError) throw error;
+    throw new UsageError(messageOf(error).split("\n")[0]!.replace(/:$/, ""));
+  }
+  if (root !== null && root !== undefined && (typeof root !== "object" || Array.isArray(root))) {
+    throw new UsageError("expected a map of config names to values");
+  }
+  const found = new Map<string, string>();
+  flatten("", root, found);
+  return found;
+}

@@ -1,0 +1,28 @@
+/**
+ * Waits until the live brokers have a committed change. A client that has created a topic asks any broker for it
+ * next, and one that does not know it yet would answer that it does not exist.
+ */
+
+import type { ControllerContext } from "../context.ts";
+
+/** How long to wait for slow brokers, so that one that hangs does not hold up the others. */
+const MAX_WAIT_MS = 100;
+const CHECK_INTERVAL_MS = 2;
+
+/** Resolves when every unfenced broker has the current metadata, or after a short time. */
+export async function untilBrokersKnow({ quorum, platform }: ControllerContext): Promise<void> {
+  const { image } = quorum;
+  const deadlineMs = platform.clock.monotonicMs() + MAX_WAIT_MS;
+  const behind = () => {
+    const { voters, observers } = quorum.describe();
+    const known = new Map([...voters, ...observers].map(({ id, highWatermark }) => [id, highWatermark]));
+    return [...image.brokers.values()].some(({ id, fenced }) => {
+      const highWatermark = known.get(id) ?? -1;
+      // A broker that has not fetched from this leader yet, or does not report its offset, is not waited for.
+      return !fenced && highWatermark >= 0 && highWatermark <= image.offset;
+    });
+  };
+  while (quorum.leadership.isActive && behind() && platform.clock.monotonicMs() < deadlineMs) {
+    await platform.timers.sleep(CHECK_INTERVAL_MS);
+  }
+}

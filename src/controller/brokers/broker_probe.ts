@@ -1,0 +1,143 @@
+/**
+ * Finds out whether the process of a registered broker has ended. Kafka waits for the session timeout of a killed
+ * broker, nine seconds by default. But its machine refuses connections to its port at once. That is proof, and the
+ * broker is fenced. Any other result proves nothing, and the session timeout decides (KIP-631).
+ */
+
+import type { NodeId } from "../../core/ids.ts";
+import { LimitedRuns } from "../../core/work/limited_runs.ts";
+import type { BrokerImage } from "../../metadata/image.ts";
+import { peerEndpoint } from "../../metadata/machines.ts";
+import { NetworkError } from "../../platform/network/network.ts";
+import type { ConnectionInfo } from "../../server/handlers.ts";
+import type { ControllerContext } from "../context.ts";
+
+/** The timeout of a connection attempt. */
+const TIMEOUT_MS = 1_000;
+/**
+ * An ending process closes its sockets one by one, perhaps the listening ones last, so the probe repeats after these
+ * pauses.
+ */
+const PROBE_PAUSES_MS = [0, 20, 80, 250, 1_000];
+const MAX_PROBES = 16;
+
+/** How many heartbeats a broker must miss before a new process may replace it. */
+const MISSED_HEARTBEATS = 1.5;
+
+interface Watched {
+  readonly connection: ConnectionInfo;
+  readonly forget: () => void;
+}
+
+export class BrokerProbes {
+  readonly #controller: ControllerContext;
+  /** The connections of the brokers' heartbeats. */
+  readonly #watched = new Map<NodeId, Watched>();
+  /** Brokers that are being probed. */
+  readonly #suspects = new Set<NodeId>();
+  readonly #probes = new LimitedRuns(MAX_PROBES);
+
+  constructor(controller: ControllerContext) {
+    this.#controller = controller;
+  }
+
+  /** A new active controller has no heartbeats yet, so it probes every unfenced broker. */
+  start(): void {
+    for (const broker of this.#controller.quorum.image.brokers.values()) {
+      if (!broker.fenced) this.suspect(broker.id);
+    }
+  }
+
+  stop(): void {
+    for (const { forget } of this.#watched.values()) forget();
+    this.#watched.clear();
+  }
+
+  /** Remembers the connection of a heartbeat: when it closes, the broker's process may have ended. */
+  onHeartbeat(id: NodeId, connection: ConnectionInfo): void {
+    const before = this.#watched.get(id);
+    if (before?.connection === connection) return;
+    before?.forget();
+    const forget = connection.onClose(() => {
+      if (this.#watched.get(id)?.connection !== connection) return;
+      this.#watched.delete(id);
+      this.suspect(id);
+    });
+    if (!connection.closed) this.#watched.set(id, { connection, forget });
+  }
+
+  /** Remembers the connection of a registration, on which the heartbeats will follow. */
+  onRegistered(id: NodeId, connection: ConnectionInfo): void {
+    this.onHeartbeat(id, connection);
+    if (connection.closed) this.suspect(id);
+  }
+
+  /** Whether a broker has an open connection to this controller. The connection of its `rival` does not count. */
+  isConnected(id: NodeId, rival: ConnectionInfo): boolean {
+    const watched = this.#watched.get(id);
+    return watched !== undefined && watched.connection !== rival;
+  }
+
+  /**
+   * Whether a connected broker gives way to a rival process that has its address and its directories: its connection
+   * closes, or it misses heartbeats while the rival waits. When a network fails as well, the closing of the
+   * connection may not arrive.
+   */
+  async givesWay(broker: BrokerImage, rival: ConnectionInfo): Promise<boolean> {
+    const { platform: { clock, timers }, heartbeats, config } = this.#controller;
+    const connection = this.#watched.get(broker.id)?.connection;
+    const sinceMs = clock.monotonicMs();
+    const patienceMs = config.get("broker.heartbeat.interval.ms") * MISSED_HEARTBEATS;
+    const endings: (() => void)[] = [];
+    const isGone = await new Promise<boolean>((resolve) => {
+      const timer = timers.after(patienceMs, () => resolve(heartbeats.heardMs(broker) <= sinceMs));
+      endings.push(() => timer.cancel(), rival.onClose(() => resolve(false)));
+      if (connection !== undefined) endings.push(connection.onClose(() => resolve(true)));
+    });
+    for (const end of endings) end();
+    return isGone;
+  }
+
+  /** Probes a broker and fences it when its process has ended. */
+  suspect(id: NodeId): void {
+    if (this.#suspects.has(id) || this.#controller.network === undefined) return;
+    this.#suspects.add(id);
+    void this.#investigate(id).finally(() => this.#suspects.delete(id));
+  }
+
+  /** Whether connections to a broker's registered endpoint are refused. */
+  async isGone(broker: BrokerImage): Promise<boolean> {
+    const { network, config } = this.#controller;
+    const endpoint = peerEndpoint(broker, config.get("inter.broker.listener.name"));
+    if (network === undefined || endpoint === undefined) return false;
+    return await this.#probes.run(async () => {
+      try {
+        const connection = await network.connect(endpoint, { timeoutMs: TIMEOUT_MS });
+        connection.close();
+        return false;
+      } catch (error) {
+        return error instanceof NetworkError && error.code === "refused";
+      }
+    });
+  }
+
+  async #investigate(id: NodeId): Promise<void> {
+    const { platform: { clock, timers }, quorum, heartbeats } = this.#controller;
+    const sinceMs = clock.monotonicMs();
+    const epoch = quorum.image.brokers.get(id)?.epoch;
+    for (const pauseMs of PROBE_PAUSES_MS) {
+      if (pauseMs > 0) await timers.sleep(pauseMs);
+      const broker = quorum.image.brokers.get(id);
+      const isOpen = this.#controller.isActive && broker !== undefined && broker.epoch === epoch &&
+        heartbeats.heardMs(broker) <= sinceMs;
+      if (!isOpen) return;
+      if (!await this.isGone(broker)) continue;
+      const message = "fencing a broker: connections to its address are refused";
+      return await this.#controller.fence(id, message, (now) => {
+        const isDue = now.epoch === epoch && heartbeats.heardMs(now) <= sinceMs;
+        if (isDue) heartbeats.markGone(now);
+        return isDue;
+      });
+    }
+  }
+}

@@ -1,0 +1,55 @@
+/** Fences brokers without a heartbeat for `broker.session.timeout.ms` (KIP-631). */
+
+import type { Timer } from "../../platform/platform.ts";
+import type { ControllerContext } from "../context.ts";
+
+/** How often sessions are checked: often enough to notice a pause of this process. */
+const CHECKS_PER_SESSION = 6;
+
+export class SessionWatch {
+  readonly #controller: ControllerContext;
+  readonly #sessionTimeoutMs: number;
+  /** How long a broker may be silent before the controller probes it. */
+  readonly #probeAfterMs: number;
+  #timer: Timer | null = null;
+  #dueMs = 0;
+
+  constructor(controller: ControllerContext) {
+    this.#controller = controller;
+    this.#sessionTimeoutMs = controller.config.get("broker.session.timeout.ms");
+    this.#probeAfterMs = controller.config.get("broker.heartbeat.interval.ms") * 1.5;
+  }
+
+  start(): void {
+    this.stop();
+    this.#arm();
+  }
+
+  stop(): void {
+    this.#timer?.cancel();
+    this.#timer = null;
+  }
+
+  #arm(): void {
+    const { clock, timers } = this.#controller.platform;
+    const delayMs = this.#sessionTimeoutMs / CHECKS_PER_SESSION;
+    this.#dueMs = clock.monotonicMs() + delayMs;
+    this.#timer = timers.after(delayMs, () => void this.#check());
+  }
+
+  async #check(): Promise<void> {
+    const { heartbeats, platform: { clock } } = this.#controller;
+    const nowMs = clock.monotonicMs();
+    const lateMs = nowMs - this.#dueMs;
+    // While this process was paused (a sleeping laptop), no heartbeat could arrive.
+    if (lateMs > this.#sessionTimeoutMs / CHECKS_PER_SESSION) heartbeats.forgive(lateMs, nowMs);
+    // A late heartbeat may mean that the process has ended; a probe finds out before the session times out.
+    for (const id of heartbeats.silentSince(nowMs - this.#probeAfterMs)) this.#controller.probes.suspect(id);
+    const timer = this.#timer;
+    for (const id of heartbeats.expired(nowMs)) {
+      const message = "fencing a broker whose heartbeats have stopped";
+      await this.#controller.fence(id, message, (_, atMs) => heartbeats.expired(atMs).includes(id));
+    }
+    if (this.#timer === timer && timer !== null) this.#arm();
+  }
+}

@@ -1,0 +1,85 @@
+/**
+ * Fences brokers that have vanished: machines without power or network, or with a frozen process, whose connections
+ * stay open in silence. Kafka waits for their session timeout, nine seconds by default. Here most of the other nodes
+ * report that they cannot reach a broker. If the active controller has no sign of it either, it fences the broker at
+ * once. Every live broker fetches metadata at least twice a second, so its silence is soon noticed.
+ */
+
+import type { NodeId } from "../../core/ids.ts";
+import type { BrokerImage } from "../../metadata/image.ts";
+import type { Timer } from "../../platform/platform.ts";
+import { livingSilenceMs } from "../../quorum/raft_config.ts";
+import type { ControllerContext } from "../context.ts";
+
+export class VanishedBrokers {
+  readonly #controller: ControllerContext;
+  readonly #silenceMs: number;
+  #unreachable: ReadonlySet<NodeId> = new Set();
+  /** When this controller became the active one; Infinity while it is not. */
+  #activeMs = Infinity;
+  /** The previous leader, which the other voters could no longer reach. */
+  #formerLeader: NodeId | null = null;
+  #timer: Timer | null = null;
+
+  constructor(controller: ControllerContext) {
+    this.#controller = controller;
+    this.#silenceMs = livingSilenceMs(controller.config);
+  }
+
+  start(formerLeader: NodeId | null): void {
+    this.#activeMs = this.#controller.platform.clock.monotonicMs();
+    this.#formerLeader = formerLeader;
+    this.#check();
+  }
+
+  stop(): void {
+    this.#activeMs = Infinity;
+    this.#timer?.cancel();
+  }
+
+  /** Sets the nodes that most of the others cannot reach from now on. */
+  setUnreachable(ids: ReadonlySet<NodeId>): void {
+    this.#unreachable = ids;
+    this.#check();
+  }
+
+  /** Fences the brokers that are due, and sets a timer for the next one. */
+  #check(): void {
+    this.#timer?.cancel();
+    if (this.#activeMs === Infinity) return;
+    const { quorum, platform: { clock, timers } } = this.#controller;
+    const nowMs = clock.monotonicMs();
+    let nextMs = Infinity;
+    for (const id of this.#unreachable) {
+      const broker = quorum.image.brokers.get(id);
+      if (broker === undefined) continue;
+      const dueMs = this.#dueMs(broker);
+      if (nowMs >= dueMs && !broker.fenced) void this.#fence(broker);
+      // A fenced broker may come back and vanish again before the others notice.
+      nextMs = Math.min(nextMs, nowMs >= dueMs ? nowMs + this.#silenceMs : dueMs);
+    }
+    if (nextMs < Infinity) this.#timer = timers.after(nextMs - nowMs, () => this.#check());
+  }
+
+  /** When a broker counts as vanished, from its last request to this controller. */
+  #dueMs(broker: BrokerImage): number {
+    const { quorum, heartbeats } = this.#controller;
+    const { voters, observers } = quorum.describe();
+    let heardMs = heartbeats.heardMs(broker);
+    for (const { id, lastFetchMs } of [...voters, ...observers]) {
+      if (id === broker.id) heardMs = Math.max(heardMs, lastFetchMs);
+    }
+    if (heardMs >= 0) return heardMs + this.#silenceMs;
+    // A live broker whose datagrams are lost may contact the previous leader once more before it finds this one.
+    return broker.id === this.#formerLeader ? -Infinity : this.#activeMs + 2 * this.#silenceMs;
+  }
+
+  async #fence({ id, epoch }: BrokerImage): Promise<void> {
+    const message = "fencing a broker: neither this controller nor other nodes can reach it";
+    await this.#controller.fence(
+      id,
+      message,
+      (broker, nowMs) => broker.epoch === epoch && this.#unreachable.has(id) && nowMs >= this.#dueMs(broker),
+    );
+  }
+}

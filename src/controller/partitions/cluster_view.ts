@@ -1,0 +1,154 @@
+/**
+ * A metadata image with the questions that the rules for partitions ask: which brokers may lead, and the settings of
+ * topics.
+ */
+
+import type { BrokerConfig } from "../../config/broker_config.ts";
+import { brokerTable, definitionIn } from "../../config/table.ts";
+import { asksForTiering, NO_REMOTE_STORAGE, tieringProblem } from "../../config/changes/tiered_topic.ts";
+import type { NodeId } from "../../core/ids.ts";
+import { ELIGIBLE_LEADER_REPLICAS_VERSION } from "../../metadata/features.ts";
+import {
+  brokerConfigs,
+  type MetadataImage,
+  metadataVersionOf,
+  type PartitionImage,
+  topicConfigs,
+  type TopicImage,
+} from "../../metadata/image.ts";
+import type { MetadataRecordDraft } from "../../metadata/record_codec.ts";
+import { ErrorCode } from "../../protocol/error_codes.ts";
+import { type Refusal, refuse } from "../outcome.ts";
+import type { ChangeContext } from "./partition_change.ts";
+import { directoryFor, directoryOf, isDirectoryOnline } from "../../metadata/directories.ts";
+
+export class ClusterView {
+  readonly image: MetadataImage;
+  readonly isElrEnabled: boolean;
+  readonly metadataVersion: number;
+  readonly #config: BrokerConfig;
+
+  constructor(image: MetadataImage, config: BrokerConfig) {
+    this.image = image;
+    this.#config = config;
+    this.isElrEnabled = (image.features.get(ELIGIBLE_LEADER_REPLICAS_VERSION) ?? 0) >= 1;
+    this.metadataVersion = metadataVersionOf(image);
+  }
+
+  /** The listener between brokers; null for their first one. */
+  get listener(): string | null {
+    return this.#config.get("inter.broker.listener.name");
+  }
+
+  /** A numeric broker config that applies to all groups; null when there is no config of that name. */
+  groupBound(name: string): number | null {
+    return definitionIn(brokerTable, name) === undefined
+      ? null
+      : Number(this.#config.get(name as "group.max.size"));
+  }
+
+  /** Why a topic cannot have these settings together, as far as remote storage goes; `before` is null for a new topic. */
+  tieringProblem(
+    settings: ReadonlyMap<string, string | null>,
+    before: ReadonlyMap<string, string> | null,
+  ): string | null {
+    const isSetAnew = asksForTiering(settings) && !asksForTiering(before);
+    if (this.#config.get("remote.storage.url") === null) return isSetAnew ? NO_REMOTE_STORAGE : null;
+    const set = new Map(
+      [...settings].flatMap(([key, value]) => value === null ? [] : [[key, value] as const]),
+    );
+    return tieringProblem(this.#config.topic(set), before && this.#config.topic(before));
+  }
+
+  /** The view of another image. */
+  with(image: MetadataImage): ClusterView {
+    return new ClusterView(image, this.#config);
+  }
+
+  /**
+   * The refusal of a broker's request with this epoch; null when it is that of its registration. An earlier process of
+   * the broker has another one (KIP-631).
+   */
+  staleBroker(id: number, epoch: number): Refusal | null {
+    const broker = this.image.brokers.get(id as NodeId);
+    if (broker?.epoch === epoch) return null;
+    return refuse(
+      ErrorCode.STALE_BROKER_EPOCH,
+      broker === undefined
+        ? `No broker registration found for broker id ${id}.`
+        : `Expected broker epoch ${broker.epoch} of broker ${id}, but got broker epoch ${epoch}.`,
+    );
+  }
+
+  /** Whether a broker may lead and be in sync: registered, not fenced, not stopping. */
+  isActive(id: NodeId): boolean {
+    const broker = this.image.brokers.get(id);
+    return broker !== undefined && !broker.fenced && !broker.inControlledShutdown;
+  }
+
+  /** Whether a broker may lead a partition: it is active and the directory of its replica is online. */
+  isOnline(id: NodeId, partition: PartitionImage, isActive = this.isActive(id)): boolean {
+    const broker = this.image.brokers.get(id);
+    return broker !== undefined && isActive && isDirectoryOnline(broker, directoryOf(partition, id));
+  }
+
+  /** Whether the disk of a broker's replica is nearly full. */
+  isFull(id: NodeId, partition: PartitionImage): boolean {
+    return this.image.brokers.get(id)?.fullLogDirs.includes(directoryOf(partition, id)) === true;
+  }
+
+  /** `min.insync.replicas` of a topic. */
+  minIsr(topic: string): number {
+    return Number(this.#setting(topic, "min.insync.replicas") ?? this.defaultMinIsr);
+  }
+
+  /** The same where the metadata log does not say. */
+  get defaultMinIsr(): number {
+    return this.#config.get("min.insync.replicas");
+  }
+
+  /** `unclean.leader.election.enable` of a topic. */
+  isUncleanElectionEnabled(topic: string): boolean {
+    const name = "unclean.leader.election.enable";
+    const text = this.#setting(topic, name);
+    return text === undefined ? this.#config.get(name) : text === "true";
+  }
+
+  /** The records that `change` makes for partitions of the cluster, at most `max`. */
+  changes(
+    change: (partition: PartitionImage, topic: TopicImage, partitionId: number) => MetadataRecordDraft | null,
+    max = Infinity,
+  ): MetadataRecordDraft[] {
+    const records: MetadataRecordDraft[] = [];
+    for (const topic of this.image.topics.byId.values()) {
+      for (const [partitionId, partition] of topic.partitions.entries()) {
+        const record = change(partition, topic, partitionId);
+        if (record !== null) records.push(record);
+        if (records.length === max) return records;
+      }
+    }
+    return records;
+  }
+
+  /** The context for changes of a partition; unless given otherwise, replicas that are online may lead. */
+  partition(
+    topic: TopicImage,
+    partitionId: number,
+    isAcceptableLeader: (id: NodeId) => boolean = (id) => this.isOnline(id, topic.partitions[partitionId]!),
+  ): ChangeContext {
+    return {
+      topicId: topic.id,
+      partitionId,
+      isAcceptableLeader,
+      metadataVersion: this.metadataVersion,
+      isElrEnabled: this.isElrEnabled,
+      minIsr: this.minIsr(topic.name),
+      directoryFor: (id) => directoryFor(this.image.brokers.get(id)),
+    };
+  }
+
+  /** The setting of the topic, or the one for all brokers, which has the same name. */
+  #setting(topic: string, name: string): string | undefined {
+    return topicConfigs(this.image, topic).get(name) ?? brokerConfigs(this.image).get(name);
+  }
+}

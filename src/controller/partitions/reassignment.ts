@@ -1,0 +1,33 @@
+/**
+ * Reassigns the replicas of a partition (KIP-455): it has all old and new ones for a while, then only the new ones.
+ * Pure.
+ */
+
+import type { NodeId } from "../../core/ids.ts";
+import type { PartitionImage } from "../../metadata/image.ts";
+import type { PartitionTarget } from "./partition_change.ts";
+
+export function isReassigning(partition: PartitionImage): boolean {
+  return partition.addingReplicas.length > 0 || partition.removingReplicas.length > 0;
+}
+
+/**
+ * The change that starts a reassignment to `replicas` and replaces a running one. Replicas that the old reassignment
+ * added stay until the new ones are in sync if they are, or were last, in sync themselves: only they may have all
+ * records.
+ */
+export function startReassignment(partition: PartitionImage, replicas: readonly NodeId[]): PartitionTarget {
+  const { addingReplicas, isr, elr, lastKnownElr } = partition;
+  const holders = [...isr, ...elr, ...lastKnownElr];
+  const original = partition.replicas.filter((id) => !addingReplicas.includes(id) || holders.includes(id));
+  const removing = original.filter((id) => !replicas.includes(id));
+  const adding = replicas.filter((id) => !original.includes(id));
+  const merged = [...replicas, ...removing];
+  return { replicas: merged, adding, removing, isr: isr.filter((id) => merged.includes(id)) };
+}
+
+/** The change that cancels a reassignment: the added replicas are removed. */
+export function cancelReassignment(partition: PartitionImage): PartitionTarget {
+  const replicas = partition.replicas.filter((id) => !partition.addingReplicas.includes(id));
+  return { replicas, adding: [], removing: [], isr: partition.isr.filter((id) => replicas.includes(id)) };
+}

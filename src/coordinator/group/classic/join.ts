@@ -1,0 +1,271 @@
+/**
+ * JoinGroup: a member comes to a group, or comes back to it. KIP-62 (rebalance timeout), KIP-134 (initial delay),
+ * KIP-345 (static members), KIP-389 (group.max.size), KIP-394 (member ids), KIP-814 (skipAssignment).
+ */
+
+import { isSameList } from "../../../core/collections/lists.ts";
+import { ErrorCode } from "../../../protocol/error_codes.ts";
+import type { JoinGroupRequest } from "../../../protocol/messages/11_join_group.ts";
+import {
+  type ClassicGroup,
+  type GroupTimer,
+  leastBytesOf,
+  type Member,
+  type MemberProtocol,
+  newMember,
+  NO_BYTES,
+  type Waiting,
+} from "./classic_group.ts";
+import { joinConsumerGroup } from "../consumer/changeover/classic_members.ts";
+import { Deadline } from "../deadlines.ts";
+import {
+  dropMember,
+  joinedResponse,
+  joinError,
+  maybeCompleteJoin,
+  parkJoin,
+  rebalanceOrCompleteJoin,
+} from "./rebalance.ts";
+import type { GroupShardState } from "../shard_state.ts";
+import { replaceStaticMember } from "./static_member.ts";
+import type { GroupRequestContext, RequestOf } from "../types.ts";
+import { validateMember } from "./validate.ts";
+
+/** From this version on a new dynamic member is first given an id and asked to come back with it (KIP-394). */
+const MEMBER_ID_REQUIRED_FROM = 4;
+
+/** A JoinGroup request on its way through the checks. */
+export interface Join {
+  readonly waiting: Waiting;
+  readonly context: GroupRequestContext;
+  readonly request: JoinGroupRequest;
+  /** Each name once; the bytes are still those of the request. */
+  readonly protocols: readonly MemberProtocol[];
+  /** Before version 1 a member has as long to rejoin as its session lasts. */
+  readonly rebalanceTimeoutMs: number;
+}
+
+export function stepJoinGroup(shard: GroupShardState, event: RequestOf<"joinGroup">): void {
+  const join = readJoin(event);
+  const { request } = join;
+  const { minSessionTimeoutMs, maxSessionTimeoutMs } = shard.config;
+  if (request.groupId === "") return refuse(shard, join, ErrorCode.INVALID_GROUP_ID);
+  if (request.sessionTimeoutMs < minSessionTimeoutMs || request.sessionTimeoutMs > maxSessionTimeoutMs) {
+    return refuse(shard, join, ErrorCode.INVALID_SESSION_TIMEOUT);
+  }
+  if (shard.isWriting(request.groupId)) {
+    return void shard.defer(request.groupId, event);
+  }
+  const consumerGroup = shard.groupOf(request.groupId, "consumer");
+  if (consumerGroup !== undefined) {
+    if (consumerGroup.members.size > 0) {
+      return joinConsumerGroup(shard, consumerGroup, event, join.protocols);
+    }
+    // The id becomes that of a classic group, with the offsets, by the time the client asks again.
+    shard.write(request.groupId, consumerGroup.tombstones(), () => {});
+    return refuse(shard, join, ErrorCode.COORDINATOR_LOAD_IN_PROGRESS);
+  }
+  if ((shard.groups.get(request.groupId)?.type ?? "classic") !== "classic") {
+    return refuse(shard, join, ErrorCode.INCONSISTENT_GROUP_PROTOCOL, "");
+  }
+  let group = shard.groupOf(request.groupId, "classic");
+  if (group === undefined) {
+    // A client with a member id was in the group once, but this coordinator does not know it.
+    if (request.memberId !== "") return refuse(shard, join, ErrorCode.UNKNOWN_MEMBER_ID);
+    group = shard.createGroup(request.groupId);
+  }
+  joinGroup(shard, group, join);
+  shard.dropIfTrivial(group);
+}
+
+function joinGroup(shard: GroupShardState, group: ClassicGroup, join: Join): void {
+  const { request } = join;
+  if (group.state === "Dead") return refuse(shard, join, ErrorCode.COORDINATOR_NOT_AVAILABLE);
+  if (!makeRoom(shard, group, join)) return refuseForSize(shard, group, join);
+  if (!group.supportsProtocols(request.protocolType, join.protocols)) {
+    return refuse(shard, join, ErrorCode.INCONSISTENT_GROUP_PROTOCOL);
+  }
+  if (request.memberId !== "") joinExisting(shard, group, join);
+  else if (request.groupInstanceId !== null) joinNewStatic(shard, group, join, request.groupInstanceId);
+  else joinNewDynamic(shard, group, join);
+}
+
+function readJoin({ token, context, request }: RequestOf<"joinGroup">): Join {
+  const protocols = new Map<string, MemberProtocol>();
+  for (const protocol of request.protocols) {
+    if (!protocols.has(protocol.name)) protocols.set(protocol.name, protocol);
+  }
+  return {
+    waiting: { token, apiVersion: context.apiVersion },
+    context,
+    request,
+    protocols: [...protocols.values()],
+    rebalanceTimeoutMs: context.apiVersion < 1
+      ? request.sessionTimeoutMs
+      : Math.max(request.rebalanceTimeoutMs, 0),
+  };
+}
+
+function refuse(
+  shard: GroupShardState,
+  join: Join,
+  errorCode: number,
+  memberId = join.request.memberId,
+): void {
+  shard.reply(join.waiting.token, joinError(join.waiting, errorCode, memberId));
+}
+
+/** Whether the group has room for this member, by `group.max.size` and by the size limit of its record. */
+function makeRoom(shard: GroupShardState, group: ClassicGroup, { request, protocols }: Join): boolean {
+  // A static member that restarts does not make the group larger, though it has lost its id.
+  const existing = group.members.get(request.memberId) ??
+    group.members.get(group.staticMembers.get(request.groupInstanceId ?? "") ?? "");
+  return isWithinMaxSize(shard, group, existing) &&
+    makeRoomInRecord(shard, group, { existing, bytes: leastBytesOf(protocols) });
+}
+
+/**
+ * The record of the next generation has the members that have come, and the static ones, whose places are kept. Others
+ * may have crashed: a new member gets their space, and is removed when they come back and need it.
+ */
+function makeRoomInRecord(
+  shard: GroupShardState,
+  group: ClassicGroup,
+  { existing, bytes }: { readonly existing: Member | undefined; readonly bytes: number },
+): boolean {
+  const { maxRecordBytes } = shard.config;
+  const ofExisting = leastBytesOf(existing?.protocols ?? []);
+  if (group.leastMetadataBytes - ofExisting + bytes <= maxRecordBytes) return true;
+  const others = [...group.members.values()].filter((member) =>
+    member !== existing && (member.awaitingJoin !== null || member.groupInstanceId !== null)
+  );
+  let total = others.reduce((sum, { protocols }) => sum + leastBytesOf(protocols), bytes);
+  if (existing !== undefined && !existing.isNew && bytes <= maxRecordBytes) {
+    for (const member of others.reverse()) {
+      if (total <= maxRecordBytes) break;
+      if (!member.isNew) continue;
+      total -= leastBytesOf(member.protocols);
+      dropMember(shard, group, member, ErrorCode.GROUP_MAX_SIZE_REACHED);
+    }
+  }
+  return shard.hasRoomFor(group, total);
+}
+
+/**
+ * While the group rebalances, the members that have come count: the last to rejoin a group that has become too large
+ * are the ones that must go.
+ */
+function isWithinMaxSize(shard: GroupShardState, group: ClassicGroup, existing: Member | undefined): boolean {
+  const { maxSize } = shard.config;
+  switch (group.state) {
+    case "Empty":
+    case "Dead":
+      return true;
+    case "PreparingRebalance":
+      return (existing !== undefined && existing.awaitingJoin !== null) || group.awaitingJoinCount < maxSize;
+    case "CompletingRebalance":
+    case "Stable":
+      return existing !== undefined || group.members.size < maxSize;
+  }
+}
+
+function refuseForSize(shard: GroupShardState, group: ClassicGroup, join: Join): void {
+  const { memberId } = join.request;
+  const member = group.members.get(memberId);
+  if (member !== undefined) dropMember(shard, group, member, ErrorCode.GROUP_MAX_SIZE_REACHED);
+  forgetPending(shard, group, memberId);
+  refuse(shard, join, ErrorCode.GROUP_MAX_SIZE_REACHED, "");
+  maybeCompleteJoin(shard, group);
+}
+
+function joinNewStatic(
+  shard: GroupShardState,
+  group: ClassicGroup,
+  join: Join,
+  groupInstanceId: string,
+): void {
+  const memberId = shard.newMemberId(groupInstanceId);
+  const current = group.members.get(group.staticMembers.get(groupInstanceId) ?? "");
+  if (current === undefined) return addMember(shard, group, join, memberId);
+  const replacement = memberOf(group, join, memberId);
+  replaceStaticMember(shard, group, { current, replacement, waiting: join.waiting });
+}
+
+function joinNewDynamic(shard: GroupShardState, group: ClassicGroup, join: Join): void {
+  const memberId = shard.newMemberId(join.context.clientId);
+  if (join.context.apiVersion < MEMBER_ID_REQUIRED_FROM) return addMember(shard, group, join, memberId);
+  const pending = new Deadline<GroupTimer>({ kind: "pendingMember", group, memberId });
+  group.pendingJoin.set(memberId, pending);
+  shard.armIn(pending, join.request.sessionTimeoutMs);
+  refuse(shard, join, ErrorCode.MEMBER_ID_REQUIRED, memberId);
+}
+
+function joinExisting(shard: GroupShardState, group: ClassicGroup, join: Join): void {
+  const { request } = join;
+  // An id that was given out belongs to a dynamic member: it cannot come back as a static one.
+  if (group.pendingJoin.has(request.memberId) && request.groupInstanceId === null) {
+    return addMember(shard, group, join, request.memberId);
+  }
+  const errorCode = validateMember(group, request);
+  const member = group.members.get(request.memberId);
+  if (errorCode !== ErrorCode.NONE || member === undefined) return refuse(shard, join, errorCode);
+  rejoin(shard, group, join, member);
+}
+
+function rejoin(shard: GroupShardState, group: ClassicGroup, join: Join, member: Member): void {
+  const changed = !sameProtocols(member.protocols, join.protocols);
+  if (group.state !== "PreparingRebalance") {
+    // The leader rejoins to cause a rebalance, perhaps because topics have changed. A member without changes, or a
+    // leader that missed its response, gets the current state of the group.
+    const leads = group.state === "Stable" && group.isLeader(member.memberId);
+    if (!changed && !leads) return shard.reply(join.waiting.token, joinedResponse(group, member));
+  }
+  if (changed) group.setProtocols(member, join.protocols);
+  member.sessionTimeoutMs = join.request.sessionTimeoutMs;
+  member.rebalanceTimeoutMs = join.rebalanceTimeoutMs;
+  parkJoin(shard, group, member, join.waiting);
+  const reason = join.request.reason ?? (changed ? "metadata changed" : "rejoined");
+  rebalanceOrCompleteJoin(shard, group, `${member.memberId}: ${reason}`);
+}
+
+function memberOf(group: ClassicGroup, join: Join, memberId: string): Member {
+  const { context, request } = join;
+  return newMember(group, {
+    memberId,
+    groupInstanceId: request.groupInstanceId,
+    clientId: context.clientId,
+    clientHost: context.clientHost,
+    sessionTimeoutMs: request.sessionTimeoutMs,
+    rebalanceTimeoutMs: join.rebalanceTimeoutMs,
+    protocols: join.protocols,
+    assignment: NO_BYTES,
+  });
+}
+
+function addMember(shard: GroupShardState, group: ClassicGroup, join: Join, memberId: string): void {
+  forgetPending(shard, group, memberId);
+  const member = memberOf(group, join, memberId);
+  member.isNew = true;
+  member.awaitingJoin = join.waiting;
+  group.addMember(member, join.request.protocolType);
+  if (group.initialRebalance !== null) group.initialRebalance.newMemberAdded = true;
+  // A member that does not know its id cannot send heartbeats, and it cannot be seen whether its client hung up.
+  shard.armSession(member, shard.config.newMemberJoinTimeoutMs);
+  const reason = join.request.reason ?? "new member";
+  rebalanceOrCompleteJoin(shard, group, `${memberId}: ${reason}`);
+}
+
+function forgetPending(shard: GroupShardState, group: ClassicGroup, memberId: string): void {
+  const pending = group.pendingJoin.get(memberId);
+  if (pending === undefined) return;
+  shard.deadlines.disarm(pending);
+  group.pendingJoin.delete(memberId);
+}
+
+function sameProtocols(a: readonly MemberProtocol[], b: readonly MemberProtocol[]): boolean {
+  return a.length === b.length && a.every((protocol, index) => {
+    const other = b[index];
+    return other !== undefined && protocol.name === other.name &&
+      isSameList(protocol.metadata, other.metadata);
+  });
+}

@@ -1,0 +1,129 @@
+/**
+ * A static member that comes back without its member id takes the place of the one it was (KIP-345). If that changes
+ * nothing for the others, there is no rebalance (KIP-814 lets a leader know that it need not assign again).
+ */
+
+import { assert } from "../../../core/assert.ts";
+import { isSameList } from "../../../core/collections/lists.ts";
+import { ErrorCode } from "../../../protocol/error_codes.ts";
+import type { JoinGroupResponse } from "../../../protocol/messages/11_join_group.ts";
+import { appendErrorToResponse } from "../../append_error.ts";
+import type { ClassicGroup, Member, Waiting } from "./classic_group.ts";
+import {
+  answerJoin,
+  answerSync,
+  joinedMembers,
+  joinedResponse,
+  joinError,
+  maybeCompleteJoin,
+  parkJoin,
+  prepareRebalance,
+} from "./rebalance.ts";
+import { groupMetadataRecord } from "../records.ts";
+import type { GroupShardState } from "../shard_state.ts";
+import { subscribedTopicsOf } from "./subscription.ts";
+
+/** From this version on a response can say that the leader need not assign partitions (KIP-814). */
+const SKIP_ASSIGNMENT_FROM = 9;
+
+/** The new member and the one that it replaces. */
+export interface Replacement {
+  readonly current: Member;
+  readonly replacement: Member;
+  readonly waiting: Waiting;
+}
+
+export function replaceStaticMember(shard: GroupShardState, group: ClassicGroup, change: Replacement): void {
+  const { current, replacement, waiting } = change;
+  const leaderBefore = group.leaderId ?? "";
+  replacement.assignment = current.assignment;
+  takePlace(shard, group, current, replacement);
+  parkJoin(shard, group, replacement, waiting);
+  switch (group.state) {
+    case "Stable":
+      if (group.selectProtocol() !== group.protocolName) {
+        prepareRebalance(shard, group, `static member ${replacement.memberId} changed the protocol`);
+      } else if (hasOtherTopics(group, change)) {
+        prepareRebalance(shard, group, `static member ${replacement.memberId} changed its topics`);
+      } else persistReplacement(shard, group, change, leaderBefore);
+      return;
+    case "CompletingRebalance":
+      // The leader may already be assigning to the old id, and the new one would get nothing.
+      prepareRebalance(shard, group, `static member ${replacement.memberId} rejoined`);
+      return;
+    case "PreparingRebalance":
+      maybeCompleteJoin(shard, group);
+      return;
+    case "Empty":
+    case "Dead":
+      assert(false, "a group without members has no static member to replace");
+  }
+}
+
+/**
+ * Whether the new member subscribes to other topics than the old one. Kafka does not compare them, so there an added
+ * topic is not read until the group rebalances for another reason (KAFKA-12759).
+ */
+function hasOtherTopics(group: ClassicGroup, { current, replacement }: Replacement): boolean {
+  if (!group.usesConsumerProtocol) return false;
+  const [before, after] = [current, replacement].map((member) =>
+    subscribedTopicsOf(group.metadataOf(member))
+  );
+  if (!before || !after) return false;
+  return !isSameList([...new Set(before)].sort(), [...new Set(after)].sort());
+}
+
+/** The new member takes the place of the old one; a client that still uses the old id is fenced. */
+function takePlace(shard: GroupShardState, group: ClassicGroup, from: Member, to: Member): void {
+  answerJoin(
+    shard,
+    group,
+    from,
+    (waiting) => joinError(waiting, ErrorCode.FENCED_INSTANCE_ID, from.memberId),
+  );
+  answerSync(shard, group, from, ErrorCode.FENCED_INSTANCE_ID);
+  shard.deadlines.disarm(from.session);
+  group.replaceMember(from, to);
+  shard.armSession(to);
+}
+
+/** Stores the group with the new id, then answers for the current generation. */
+function persistReplacement(
+  shard: GroupShardState,
+  group: ClassicGroup,
+  change: Replacement,
+  leaderBefore: string,
+): void {
+  const { current, replacement, waiting } = change;
+  const assignments = new Map<string, Uint8Array>();
+  for (const member of group.members.values()) assignments.set(member.memberId, member.assignment);
+  shard.append({
+    group,
+    records: [groupMetadataRecord(group, assignments)],
+    onSettled: (errorCode) => {
+      // A rebalance that began meanwhile answers this member, or has; another replacement has fenced it.
+      if (group.state !== "Stable" || replacement.awaitingJoin !== waiting) return;
+      if (errorCode === ErrorCode.NONE) {
+        answerJoin(shard, group, replacement, () => replacedResponse(group, change, leaderBefore));
+        return;
+      }
+      answerJoin(shard, group, replacement, () => joinError(waiting, appendErrorToResponse(errorCode), ""));
+      takePlace(shard, group, replacement, current);
+    },
+  });
+}
+
+function replacedResponse(
+  group: ClassicGroup,
+  { replacement, waiting }: Replacement,
+  leaderBefore: string,
+): JoinGroupResponse {
+  const response = joinedResponse(group, replacement);
+  const leads = group.isLeader(replacement.memberId);
+  if (waiting.apiVersion >= SKIP_ASSIGNMENT_FROM) {
+    return { ...response, skipAssignment: leads, members: leads ? joinedMembers(group) : [] };
+  }
+  // An older client that learned that it leads would assign partitions again, and the result would be ignored. It
+  // gets the old leader's id, so it acts as a follower.
+  return { ...response, leader: leaderBefore, members: [] };
+}

@@ -1,0 +1,102 @@
+/** SyncGroup: the leader hands in what it assigned, every member receives its share. KIP-345, KIP-559. */
+
+import { ErrorCode } from "../../../protocol/error_codes.ts";
+import type { SyncGroupRequest } from "../../../protocol/messages/14_sync_group.ts";
+import { appendErrorToResponse } from "../../append_error.ts";
+import { type ClassicGroup, NO_BYTES } from "./classic_group.ts";
+import { syncConsumerGroup } from "../consumer/changeover/classic_members.ts";
+import { answerSync, NO_ASSIGNMENTS, onMemberSynced, prepareRebalance, setAssignments } from "./rebalance.ts";
+import { groupMetadataRecord } from "../records.ts";
+import type { GroupShardState } from "../shard_state.ts";
+import type { RequestOf } from "../types.ts";
+import { validateGeneration } from "./validate.ts";
+
+/** From this version on a member must name the protocol that it believes was chosen (KIP-559). */
+const PROTOCOL_REQUIRED_FROM = 5;
+
+export function stepSyncGroup(shard: GroupShardState, event: RequestOf<"syncGroup">): void {
+  const { token, context, request } = event;
+  const consumerGroup = shard.groupOf(request.groupId, "consumer");
+  if (consumerGroup !== undefined) return syncConsumerGroup(shard, consumerGroup, event);
+  const group = shard.groupOf(request.groupId, "classic");
+  const errorCode = validateSync(group, request, context.apiVersion);
+  const member = group?.members.get(request.memberId);
+  if (errorCode !== ErrorCode.NONE || group === undefined || member === undefined) {
+    shard.reply(token, { errorCode, protocolType: null, protocolName: null, assignment: NO_BYTES });
+    return;
+  }
+  // An older SyncGroup that still waits was abandoned by its sender.
+  answerSync(shard, group, member, ErrorCode.REBALANCE_IN_PROGRESS);
+  member.awaitingSync = { token, apiVersion: context.apiVersion };
+  onMemberSynced(shard, group, member);
+  if (group.state === "Stable") answerSync(shard, group, member, ErrorCode.NONE);
+  else if (group.isLeader(member.memberId)) persistAssignments(shard, group, request);
+}
+
+function validateSync(
+  group: ClassicGroup | undefined,
+  request: SyncGroupRequest,
+  apiVersion: number,
+): number {
+  if (request.groupId === "") return ErrorCode.INVALID_GROUP_ID;
+  if (
+    apiVersion >= PROTOCOL_REQUIRED_FROM && (request.protocolType === null || request.protocolName === null)
+  ) {
+    return ErrorCode.INCONSISTENT_GROUP_PROTOCOL;
+  }
+  if (group === undefined) return ErrorCode.UNKNOWN_MEMBER_ID;
+  if (group.state === "Dead") return ErrorCode.COORDINATOR_NOT_AVAILABLE;
+  const errorCode = validateGeneration(group, request, request.generationId);
+  if (errorCode !== ErrorCode.NONE) return errorCode;
+  if (
+    differs(request.protocolType, group.protocolType) || differs(request.protocolName, group.protocolName)
+  ) {
+    return ErrorCode.INCONSISTENT_GROUP_PROTOCOL;
+  }
+  return group.state === "PreparingRebalance" ? ErrorCode.REBALANCE_IN_PROGRESS : ErrorCode.NONE;
+}
+
+/** Older clients do not name it, which matches any value. */
+function differs(requested: string | null, known: string | null): boolean {
+  return requested !== null && known !== null && requested !== known;
+}
+
+/** Stores the leader's assignments; once they are committed, the generation is stable. */
+function persistAssignments(shard: GroupShardState, group: ClassicGroup, request: SyncGroupRequest): void {
+  // The leader asks again while its first answer is on its way to the log: that one counts.
+  if (group.assignmentAppendId !== 0) return;
+  const assignments = new Map<string, Uint8Array>();
+  for (const { memberId, assignment } of request.assignments) {
+    if (group.members.has(memberId)) assignments.set(memberId, assignment);
+  }
+  // Assignments that are too large for the log are refused before a record is built, because the leader may retry.
+  const assignedBytes = [...assignments.values()].reduce((sum, { length }) => sum + length, 0);
+  if (!shard.hasRoomFor(group, group.leastMetadataBytes + assignedBytes)) {
+    return onAssignmentsSettled(shard, group, assignments, ErrorCode.MESSAGE_TOO_LARGE);
+  }
+  const appendId = shard.append({
+    group,
+    records: [groupMetadataRecord(group, assignments)],
+    onSettled: (errorCode) => {
+      // Another rebalance that began meanwhile has answered all members.
+      if (group.assignmentAppendId !== appendId) return;
+      group.assignmentAppendId = 0;
+      onAssignmentsSettled(shard, group, assignments, errorCode);
+    },
+  });
+  group.assignmentAppendId = appendId;
+}
+
+function onAssignmentsSettled(
+  shard: GroupShardState,
+  group: ClassicGroup,
+  assignments: ReadonlyMap<string, Uint8Array>,
+  errorCode: number,
+): void {
+  if (errorCode === ErrorCode.NONE) {
+    shard.transition(group, "Stable", "assignments stored");
+    return setAssignments(shard, group, assignments, errorCode);
+  }
+  setAssignments(shard, group, NO_ASSIGNMENTS, appendErrorToResponse(errorCode));
+  prepareRebalance(shard, group, "assignments could not be stored");
+}

@@ -1,0 +1,161 @@
+/** The assignors of the consumer protocol (KIP-848): the two of Kafka's coordinator, with Kafka's names. */
+
+import { addTo, compareTexts } from "../../../../core/collections/lists.ts";
+import type { Uuid } from "../../../../core/ids.ts";
+import type { Assignment } from "../consumer_group.ts";
+import { Sharing } from "./sharing.ts";
+
+export interface Subscriber {
+  readonly memberId: string;
+  readonly instanceId: string | null;
+  /** Topics that exist. */
+  readonly topicIds: ReadonlySet<Uuid>;
+  /** Its last assignment. */
+  readonly before: Assignment;
+}
+
+/** Gives each partition of the subscribed topics to one subscriber; the result has an entry for each of them. */
+export type Assignor = (
+  subscribers: readonly Subscriber[],
+  countOf: (topicId: Uuid) => number,
+) => Map<string, Assignment>;
+
+/** Balances the number of partitions, and moves as few of them as possible. */
+const uniform: Assignor = (subscribers, countOf) => {
+  const shares = subscribers.map((subscriber) => new Share(subscriber));
+  const sharesOf = new Map<Uuid, readonly Share[]>();
+  // Subscribers to the same topics have the same set.
+  for (const [topicIds, alike] of Map.groupBy(shares, ({ subscriber }) => subscriber.topicIds)) {
+    for (const topicId of topicIds) {
+      const others = sharesOf.get(topicId);
+      sharesOf.set(topicId, others === undefined ? alike : [...others, ...alike]);
+    }
+  }
+  const sharings = new Map<readonly Share[], Sharing<Share>>();
+  const byTopic = new Map<Uuid, Sharing<Share>>();
+  for (const [topicId, sharing] of sharesOf) {
+    const known = sharings.get(sharing) ?? new Sharing(sharing);
+    sharings.set(sharing, known);
+    byTopic.set(topicId, known);
+  }
+  const taken = new Set<string>();
+  for (const share of shares) share.keep(taken, countOf);
+  for (const [topicId, sharing] of byTopic) {
+    for (let partition = 0; partition < countOf(topicId); partition++) {
+      if (!taken.has(`${topicId}${partition}`)) sharing.smallest().add({ topicId, partition });
+    }
+  }
+  level(shares, byTopic);
+  return new Map(shares.map((share) => [share.subscriber.memberId, share.assignment()]));
+};
+
+interface Place {
+  readonly topicId: Uuid;
+  readonly partition: number;
+}
+
+/** The new assignment of one subscriber. */
+class Share {
+  readonly subscriber: Subscriber;
+  readonly #places: Place[] = [];
+
+  constructor(subscriber: Subscriber) {
+    this.subscriber = subscriber;
+  }
+
+  get size(): number {
+    return this.#places.length;
+  }
+
+  add(place: Place): void {
+    this.#places.push(place);
+  }
+
+  /** Starts with the subscriber's last assignment. */
+  keep(taken: Set<string>, countOf: (topicId: Uuid) => number): void {
+    const { topicIds, before } = this.subscriber;
+    for (const [topicId, partitions] of before) {
+      if (!topicIds.has(topicId)) continue;
+      for (const partition of partitions) {
+        const name = `${topicId}${partition}`;
+        if (partition >= countOf(topicId) || taken.has(name)) continue;
+        taken.add(name);
+        this.add({ topicId, partition });
+      }
+    }
+  }
+
+  /** Moves its last partition to a subscriber that has at least two fewer; false when there is none. */
+  giveOne(byTopic: ReadonlyMap<Uuid, Sharing<Share>>): boolean {
+    const asked = new Set<Uuid>();
+    for (let index = this.#places.length - 1; index >= 0; index--) {
+      const place = this.#places[index]!;
+      if (asked.has(place.topicId)) continue;
+      asked.add(place.topicId);
+      const smallest = byTopic.get(place.topicId)!.smallest();
+      if (smallest.size + 2 > this.size) continue;
+      this.#places.splice(index, 1);
+      smallest.add(place);
+      return true;
+    }
+    return false;
+  }
+
+  assignment(): Assignment {
+    const partitions = new Map<Uuid, number[]>();
+    for (const { topicId, partition } of this.#places) addTo(partitions, topicId, partition);
+    for (const ofTopic of partitions.values()) ofTopic.sort((one, other) => one - other);
+    return partitions;
+  }
+}
+
+/** Moves partitions until no member has two more than another that could take one. */
+function level(shares: readonly Share[], byTopic: ReadonlyMap<Uuid, Sharing<Share>>): void {
+  const sharings = new Set(byTopic.values());
+  for (let isLevel = false; !isLevel;) {
+    isLevel = true;
+    // The giver keeps more than the receiver had, so the minimum only grows.
+    const least = shares.reduce((size, share) => Math.min(size, share.size), Infinity);
+    for (const share of shares.toSorted((one, other) => other.size - one.size)) {
+      while (share.size >= least + 2 && share.giveOne(byTopic)) {
+        isLevel = false;
+        // In the other groups of topics, the member that gave a partition may now have the fewest.
+        if (sharings.size > 1) { for (const sharing of sharings) sharing.forget(); }
+      }
+    }
+  }
+}
+
+/** Gives a member the same range of partitions of every topic, in the order of the member ids. */
+const range: Assignor = (subscribers, countOf) => {
+  const result = new Map<string, Map<Uuid, number[]>>();
+  const byTopic = new Map<Uuid, string[]>();
+  for (const { memberId, topicIds } of subscribers.toSorted(byInstanceThenId)) {
+    result.set(memberId, new Map());
+    for (const topicId of topicIds) addTo(byTopic, topicId, memberId);
+  }
+  for (const [topicId, memberIds] of byTopic) {
+    const count = countOf(topicId);
+    const least = Math.floor(count / memberIds.length);
+    const withOneMore = count % memberIds.length;
+    let next = 0;
+    for (const [index, memberId] of memberIds.entries()) {
+      const size = least + (index < withOneMore ? 1 : 0);
+      const start = next;
+      next += size;
+      if (size > 0) result.get(memberId)!.set(topicId, Array.from({ length: size }, (_, at) => start + at));
+    }
+  }
+  return result;
+};
+
+/** Static members keep their place when they come back with another id. */
+function byInstanceThenId(one: Subscriber, other: Subscriber): number {
+  if (one.instanceId !== null && other.instanceId !== null) {
+    return compareTexts(one.instanceId, other.instanceId);
+  }
+  if (one.instanceId !== null) return -1;
+  return other.instanceId !== null ? 1 : compareTexts(one.memberId, other.memberId);
+}
+
+export const assignors: ReadonlyMap<string, Assignor> = new Map([["uniform", uniform], ["range", range]]);

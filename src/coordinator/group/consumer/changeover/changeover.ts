@@ -1,0 +1,185 @@
+/**
+ * Groups that change their protocol while their members are replaced one by one (KIP-848). The first member of the
+ * consumer protocol converts a classic group, in which the other members continue as they are. When the last such
+ * member leaves, the remaining ones form a classic group again.
+ */
+
+import { sum } from "../../../../core/collections/lists.ts";
+import { ErrorCode } from "../../../../protocol/error_codes.ts";
+import { ClassicGroup, CONSUMER_PROTOCOL_TYPE, type Member, newMember } from "../../classic/classic_group.ts";
+import { prepareRebalance } from "../../classic/rebalance.ts";
+import { groupMetadataRecord, groupTombstone } from "../../records.ts";
+import type { GroupShardState } from "../../shard_state.ts";
+import type { GroupRecord } from "../../types.ts";
+import {
+  blankMember,
+  ConsumerGroup,
+  type ConsumerMember,
+  MemberState,
+  type Owned,
+} from "../consumer_group.ts";
+import { readAssignment, readSubscription, withIds, writeAssignment } from "./embedded.ts";
+import type { NamedPartitions } from "../assignment/reconcile.ts";
+import { type FoundGroup, type Refusal, refuse } from "../refusals.ts";
+import { currentRecord, groupRecord, memberRecord, targetRecord, targetsRecord } from "../records/records.ts";
+
+/** A classic group with members as one of the consumer protocol, for the first member that speaks it. */
+export function upgraded(shard: GroupShardState, classic: ClassicGroup): FoundGroup | Refusal {
+  const { groupId, members, generationId } = classic;
+  const { consumer } = shard.config;
+  const cannot = (why: string) =>
+    refuse(
+      ErrorCode.GROUP_ID_NOT_FOUND,
+      `Cannot upgrade classic group ${groupId} to consumer group because ${why}.`,
+    );
+  if (classic.state === "Dead") {
+    return refuse(ErrorCode.COORDINATOR_NOT_AVAILABLE, "The group is being deleted.");
+  }
+  if (!consumer.migrates.up) return cannot("online upgrade is disabled");
+  if (!classic.usesConsumerProtocol) return cannot("the group does not use the consumer embedded protocol");
+  if (members.size > consumer.maxSize) {
+    return cannot("the group size exceeds the consumer group maximum size");
+  }
+  if (classic.state !== "Stable" || shard.topics === null) {
+    return refuse(
+      ErrorCode.COORDINATOR_LOAD_IN_PROGRESS,
+      "The members of the group do not have their partitions yet.",
+    );
+  }
+  const group = new ConsumerGroup(groupId);
+  group.epoch = group.assignmentEpoch = generationId;
+  const reports = new Map<string, NamedPartitions>();
+  for (const member of members.values()) {
+    const subscription = readSubscription(classic.metadataOf(member));
+    const assignment = readAssignment(member.assignment);
+    if (subscription === null || assignment === null) {
+      return cannot("the embedded consumer protocol is malformed");
+    }
+    if ((assignment.userData?.length ?? 0) > 0) return cannot("an unsupported custom assignor is in use");
+    const assigned = withIds(assignment.assignedPartitions, shard.topics);
+    group.setMember({
+      ...blankMember(member.memberId),
+      instanceId: member.groupInstanceId,
+      rackId: subscription.rackId,
+      clientId: member.clientId,
+      clientHost: member.clientHost,
+      topicNames: [...new Set(subscription.topics)].sort(),
+      rebalanceTimeoutMs: member.rebalanceTimeoutMs,
+      epoch: generationId,
+      previousEpoch: generationId,
+      assigned: ownedSince(generationId, assigned),
+      classic: { sessionTimeoutMs: member.sessionTimeoutMs, protocols: member.protocols },
+    });
+    group.targets.set(
+      member.memberId,
+      new Map(assigned.map(({ topicId, partitions }) => [topicId, partitions])),
+    );
+    reports.set(member.memberId, withIds(subscription.ownedPartitions ?? [], shard.topics));
+  }
+  for (const [memberId, held] of reports) awaitRevocation(group, group.members.get(memberId)!, held);
+  return { group, begins: [groupTombstone(groupId), ...groupRecords(group)] };
+}
+
+/**
+ * A cooperative member (KIP-429) reads the partitions that it had at its last join until it has revoked them, also when
+ * the leader has assigned them to nobody. They are free when the member joins again without them.
+ */
+function awaitRevocation(group: ConsumerGroup, member: ConsumerMember, held: NamedPartitions): void {
+  const unassigned = held.map(({ topicId, partitions }) => ({
+    topicId,
+    partitions: partitions.filter((partition) => group.ownerOf(topicId, partition) === undefined),
+  })).filter(({ partitions }) => partitions.length > 0);
+  if (unassigned.length === 0) return;
+  group.setMember({
+    ...member,
+    state: MemberState.UNREVOKED,
+    revoking: ownedSince(member.epoch, unassigned),
+  });
+}
+
+function ownedSince(epoch: number, named: NamedPartitions): Owned {
+  return new Map(named.map(({ topicId, partitions }) => [
+    topicId,
+    new Map(partitions.map((partition) => [partition, epoch])),
+  ]));
+}
+
+function groupRecords({ groupId, members, targets, epoch, metadataHash }: ConsumerGroup): GroupRecord[] {
+  const all = [...members.values()];
+  return [
+    ...all.map((member) => memberRecord(groupId, member)),
+    groupRecord(groupId, epoch, metadataHash),
+    ...all.map(({ memberId }) => targetRecord(groupId, memberId, targets.get(memberId)!)),
+    targetsRecord(groupId, epoch, 0),
+    ...all.map((member) => currentRecord(groupId, member)),
+  ];
+}
+
+/** Makes a group classic again if only `leaving` uses the consumer protocol; false when others do. */
+export function downgrade(
+  shard: GroupShardState,
+  group: ConsumerGroup,
+  leaving: readonly string[],
+  onSettled: (errorCode: number) => void = () => {},
+): boolean {
+  const { groupId } = group;
+  const gone = new Set(leaving);
+  const staying = [...group.members.values()].filter(({ memberId }) => !gone.has(memberId));
+  const mayChange = shard.config.consumer.migrates.down && shard.topics !== null &&
+    staying.length <= shard.config.maxSize;
+  if (staying.length === 0 || !mayChange || staying.some(({ classic }) => classic === null)) return false;
+  const classic = classicOf(shard, group, staying);
+  const assignments = new Map(
+    Array.from(classic.members.values(), (member) => [member.memberId, member.assignment]),
+  );
+  // All classic members are in one record; those of a consumer group have their own.
+  if (sum(Array.from(classic.members.values(), mostBytesOf)) > shard.config.maxRecordBytes) return false;
+  // No leader has made these assignments, and they may leave out partitions. The record names none, so that a
+  // coordinator that loads it rebalances too.
+  const records = [...group.tombstones(), groupMetadataRecord(classic, assignments, null)];
+  shard.write(groupId, records, onSettled, () => {
+    // The log has refused the records.
+    if (shard.groups.get(groupId) === group) return;
+    shard.putGroup(classic);
+    for (const member of classic.members.values()) shard.armSession(member);
+    prepareRebalance(shard, classic, "the last member of the consumer protocol has left");
+  });
+  return true;
+}
+
+/** More than a member takes in the record of its group. */
+function mostBytesOf(member: Member): number {
+  const { memberId, clientId, clientHost, groupInstanceId, protocols, assignment } = member;
+  const texts = `${memberId}${clientId}${clientHost}${groupInstanceId ?? ""}`;
+  const metadataBytes = Math.max(...protocols.map(({ metadata }) => metadata.length));
+  return assignment.length + metadataBytes + MAX_UTF8_BYTES * texts.length + OTHER_BYTES;
+}
+
+/** Of one UTF-16 unit. */
+const MAX_UTF8_BYTES = 3;
+/** Of the numbers and lengths beside a member's texts. */
+const OTHER_BYTES = 64;
+
+function classicOf(
+  shard: GroupShardState,
+  group: ConsumerGroup,
+  staying: readonly ConsumerMember[],
+): ClassicGroup {
+  const classic = new ClassicGroup(group.groupId, shard.now.wallMs);
+  classic.persisted = true;
+  classic.generationId = group.epoch;
+  for (const member of staying) {
+    const { memberId, clientId, clientHost, rebalanceTimeoutMs, assigned } = member;
+    const { sessionTimeoutMs, protocols } = member.classic!;
+    const remaining = newMember(classic, {
+      ...{ memberId, clientId, clientHost, sessionTimeoutMs, rebalanceTimeoutMs, protocols },
+      groupInstanceId: member.instanceId,
+      assignment: writeAssignment(assigned, shard.topics!, protocols[0]!.metadata),
+    });
+    classic.addMember(remaining, CONSUMER_PROTOCOL_TYPE);
+  }
+  classic.state = "Stable";
+  classic.protocolName = classic.selectProtocol();
+  classic.updateSubscribedTopics();
+  return classic;
+}

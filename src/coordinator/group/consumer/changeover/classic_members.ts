@@ -1,0 +1,177 @@
+/**
+ * Members of the classic protocol in a consumer group (KIP-848): they join, sync, send heartbeats and leave as usual,
+ * but the coordinator assigns their partitions. It asks a member to rejoin when its partitions change.
+ */
+
+import { ErrorCode } from "../../../../protocol/error_codes.ts";
+import type { HeartbeatRequest } from "../../../../protocol/messages/12_heartbeat.ts";
+import { appendErrorToResponse } from "../../../append_error.ts";
+import { CONSUMER_PROTOCOL_TYPE, type MemberProtocol, NO_BYTES } from "../../classic/classic_group.ts";
+import { joinError } from "../../classic/rebalance.ts";
+import type { GroupShardState } from "../../shard_state.ts";
+import type { RequestOf } from "../../types.ts";
+import { downgrade } from "./changeover.ts";
+import { type ConsumerGroup, type ConsumerMember, MemberState } from "../consumer_group.ts";
+import { readSubscription, withIds, writeAssignment } from "./embedded.ts";
+import { type Admitted, findJoining } from "../membership.ts";
+import { isRefusal } from "../refusals.ts";
+import { awaitRejoin, keepAlive } from "../removal.ts";
+import { planStep, subscriptionOf } from "../step.ts";
+
+/** JoinGroup. `protocols` are the request's, in memory of our own. */
+export function joinConsumerGroup(
+  shard: GroupShardState,
+  group: ConsumerGroup,
+  { token, context, request }: RequestOf<"joinGroup">,
+  protocols: readonly MemberProtocol[],
+): void {
+  const { groupId, groupInstanceId: instanceId } = request;
+  const answer = (errorCode: number, memberId = request.memberId) =>
+    shard.reply(token, joinError({ token, apiVersion: context.apiVersion }, errorCode, memberId));
+  const { topics } = shard;
+  const subscription = protocols[0] === undefined ? null : readSubscription(protocols[0].metadata);
+  const isUnderstood = request.protocolType === CONSUMER_PROTOCOL_TYPE && subscription !== null;
+  const { migrates } = shard.config.consumer;
+  if (!isUnderstood || !(migrates.up || migrates.down) || !sharesProtocol(group, protocols)) {
+    return answer(ErrorCode.INCONSISTENT_GROUP_PROTOCOL);
+  }
+  if (topics === null) return answer(ErrorCode.COORDINATOR_LOAD_IN_PROGRESS);
+  const memberId = request.memberId === "" ? shard.newMemberId(context.clientId) : request.memberId;
+  // KIP-394: a client that joins again with the id is recognized if the first response was lost.
+  if (request.memberId === "" && instanceId === null && context.apiVersion >= 4) {
+    return answer(ErrorCode.MEMBER_ID_REQUIRED, memberId);
+  }
+  const admitted = request.memberId !== "" && instanceId !== null
+    ? findStatic(group, { memberId, instanceId })
+    : findJoining(shard, group, { memberId, instanceId, isClassic: true });
+  if (typeof admitted === "number") return answer(admitted);
+  if (isRefusal(admitted)) return answer(admitted.errorCode);
+  const held = withIds(subscription.ownedPartitions ?? [], topics);
+  // It was removed, and other members may own its partitions now, so it must give them up first.
+  if (admitted.isNew && admitted.replaces === null && held.length > 0) {
+    return answer(ErrorCode.UNKNOWN_MEMBER_ID);
+  }
+  const before = admitted.member;
+  const updated: ConsumerMember = {
+    ...before,
+    ...{ instanceId, clientId: context.clientId, clientHost: context.clientHost, pattern: "" },
+    rackId: subscription.rackId,
+    topicNames: subscriptionOf(subscription.topics, { group, member: before }),
+    rebalanceTimeoutMs: context.apiVersion < 1 ? request.sessionTimeoutMs : request.rebalanceTimeoutMs,
+    classic: { sessionTimeoutMs: request.sessionTimeoutMs, protocols },
+  };
+  const { records, member } = planStep(shard, { ...admitted, begins: [] }, {
+    updated,
+    held,
+    topics,
+    matches: new Map(),
+  });
+  const onSettled = (errorCode: number) => {
+    if (errorCode !== ErrorCode.NONE) return answer(appendErrorToResponse(errorCode));
+    keepAlive(shard, group, member);
+    shard.reply(token, {
+      errorCode: ErrorCode.NONE,
+      memberId: member.memberId,
+      generationId: member.epoch,
+      protocolType: CONSUMER_PROTOCOL_TYPE,
+      protocolName: protocols[0]!.name,
+      // There is no leader, because the broker assigns partitions.
+      leader: "",
+      members: [],
+    });
+  };
+  if (records.length === 0) onSettled(ErrorCode.NONE);
+  else shard.write(groupId, records, onSettled);
+}
+
+/** Whether the classic members have a protocol in common with one that joins. */
+function sharesProtocol(group: ConsumerGroup, protocols: readonly MemberProtocol[]): boolean {
+  const offers = group.classicMembers.map(({ classic }) => classic!.protocols);
+  return protocols.some(({ name }) => offers.every((offered) => offered.some((one) => one.name === name)));
+}
+
+/** Finds a static member by the id that it was given. */
+function findStatic(
+  group: ConsumerGroup,
+  { memberId, instanceId }: { readonly memberId: string; readonly instanceId: string },
+): Omit<Admitted, "begins"> | number {
+  const member = group.ofInstance(instanceId);
+  if (member === undefined) return ErrorCode.UNKNOWN_MEMBER_ID;
+  if (member.memberId !== memberId) return ErrorCode.FENCED_INSTANCE_ID;
+  return { group, member, isNew: false, replaces: null };
+}
+
+/** SyncGroup: returns the member's partitions. */
+export function syncConsumerGroup(
+  shard: GroupShardState,
+  group: ConsumerGroup,
+  { token, request }: RequestOf<"syncGroup">,
+): void {
+  const answer = (errorCode: number, assignment = NO_BYTES) => {
+    const { protocolType, protocolName } = request;
+    shard.reply(token, { errorCode, protocolType, protocolName, assignment });
+  };
+  const member = findMember(group, request);
+  if (typeof member === "number") return answer(member);
+  const { protocols } = member.classic!;
+  const isOther = (request.protocolType ?? CONSUMER_PROTOCOL_TYPE) !== CONSUMER_PROTOCOL_TYPE ||
+    (request.protocolName ?? protocols[0]!.name) !== protocols[0]!.name;
+  if (isOther) return answer(ErrorCode.INCONSISTENT_GROUP_PROTOCOL);
+  if (group.assignmentEpoch > member.epoch && member.state !== MemberState.UNREVOKED) {
+    awaitRejoin(shard, group, member);
+    return answer(ErrorCode.REBALANCE_IN_PROGRESS);
+  }
+  if (shard.topics === null) return answer(ErrorCode.COORDINATOR_LOAD_IN_PROGRESS);
+  keepAlive(shard, group, member);
+  answer(ErrorCode.NONE, writeAssignment(member.assigned, shard.topics, protocols[0]!.metadata));
+}
+
+/** Heartbeat: the response says whether the member must join again, to give up or receive partitions. */
+export function beatInConsumerGroup(
+  shard: GroupShardState,
+  group: ConsumerGroup,
+  request: HeartbeatRequest,
+): number {
+  const member = findMember(group, request);
+  if (typeof member === "number") return member;
+  keepAlive(shard, group, member);
+  const isAlone = group.classicMembers.length === group.members.size;
+  // The last member of the consumer protocol was a static one that came back with the classic protocol.
+  if (isAlone && !shard.isWriting(group.groupId) && downgrade(shard, group, [])) {
+    return ErrorCode.REBALANCE_IN_PROGRESS;
+  }
+  const isBehind = member.epoch < group.assignmentEpoch || member.state === MemberState.UNREVOKED ||
+    (member.state === MemberState.UNRELEASED && !isWaiting(group, member)) ||
+    // No member of the consumer protocol is left whose heartbeat would assign the partitions.
+    (isAlone && group.epoch > group.assignmentEpoch);
+  if (!isBehind) return ErrorCode.NONE;
+  awaitRejoin(shard, group, member);
+  return ErrorCode.REBALANCE_IN_PROGRESS;
+}
+
+/** Whether other members still own partitions that are assigned to this one. */
+function isWaiting(group: ConsumerGroup, { memberId, assigned }: ConsumerMember): boolean {
+  for (const [topicId, partitions] of group.targets.get(memberId) ?? []) {
+    for (const partition of partitions) {
+      if (assigned.get(topicId)?.has(partition)) continue;
+      if (group.ownerOf(topicId, partition) !== undefined) return true;
+    }
+  }
+  return false;
+}
+
+/** The member that a request of the classic protocol comes from, or the error. */
+function findMember(
+  group: ConsumerGroup,
+  { memberId, groupInstanceId, generationId }: {
+    readonly memberId: string;
+    readonly groupInstanceId: string | null;
+    readonly generationId: number;
+  },
+): ConsumerMember | number {
+  const member = groupInstanceId === null ? group.members.get(memberId) : group.ofInstance(groupInstanceId);
+  if (member === undefined) return ErrorCode.UNKNOWN_MEMBER_ID;
+  if (member.memberId !== memberId) return ErrorCode.FENCED_INSTANCE_ID;
+  if (member.classic === null) return ErrorCode.UNKNOWN_MEMBER_ID;
+  return member.epoch === generationId ? member : ErrorCode.ILLEGAL_GENERATION;
+}

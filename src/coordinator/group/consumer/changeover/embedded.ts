@@ -1,0 +1,63 @@
+/** The subscriptions and assignments of the classic protocol, which the coordinator handles in place of a leader. */
+
+import { ByteReader, ByteWriter } from "../../../../core/bytes/bytes.ts";
+import { DecodeError } from "../../../../core/errors.ts";
+import type { TopicsImage } from "../../../../metadata/image.ts";
+import { codecOf } from "../../../../protocol/codec.ts";
+import {
+  type ConsumerProtocolAssignment,
+  consumerProtocolAssignment,
+  type ConsumerProtocolSubscription,
+  consumerProtocolSubscription,
+} from "../../../../protocol/records/consumer_protocol.ts";
+import type { Decoded, Message } from "../../../../protocol/schema.ts";
+import type { Owned } from "../consumer_group.ts";
+import type { NamedPartitions } from "../assignment/reconcile.ts";
+
+/** Null when the bytes are something else. A version that is too new begins like the newest that is known. */
+function decode<M extends Message>(message: M, bytes: Uint8Array): Decoded<M> | null {
+  try {
+    const reader = new ByteReader(bytes);
+    const version = reader.readInt16();
+    return version < 0 ? null : codecOf(message, Math.min(version, message.versions.max)).decode(reader);
+  } catch (error) {
+    if (error instanceof DecodeError) return null;
+    throw error;
+  }
+}
+
+export function readSubscription(metadata: Uint8Array): ConsumerProtocolSubscription | null {
+  return decode(consumerProtocolSubscription, metadata);
+}
+
+/** The assignment that a leader wrote for a member; empty when there are no bytes. */
+export function readAssignment(bytes: Uint8Array): ConsumerProtocolAssignment | null {
+  return bytes.length === 0
+    ? { assignedPartitions: [], userData: null }
+    : decode(consumerProtocolAssignment, bytes);
+}
+
+/** Encodes an assignment in the version of the member's subscription. */
+export function writeAssignment(owned: Owned, topics: TopicsImage, metadata: Uint8Array): Uint8Array {
+  const version = Math.min(new ByteReader(metadata).readInt16(), consumerProtocolAssignment.versions.max);
+  const assignedPartitions = Array.from(owned, ([topicId, partitions]) => ({
+    topic: topics.byId.get(topicId)?.name ?? "",
+    partitions: [...partitions.keys()].sort((one, other) => one - other),
+  })).filter(({ topic }) => topic !== "");
+  const writer = new ByteWriter(256);
+  writer.writeInt16(version);
+  codecOf(consumerProtocolAssignment, version).encode(writer, { assignedPartitions });
+  return writer.toBytes();
+}
+
+/** Partitions of topics by name, as the broker names them: each topic once, and none that is gone. */
+export function withIds(
+  named: readonly { readonly topic: string; readonly partitions: readonly number[] }[],
+  topics: TopicsImage,
+): NamedPartitions {
+  return [...Map.groupBy(named, ({ topic }) => topic)].flatMap(([topic, entries]) => {
+    const found = topics.byName.get(topic);
+    const partitions = entries.flatMap(({ partitions }) => partitions);
+    return found === undefined ? [] : [{ topicId: found.id, partitions }];
+  });
+}

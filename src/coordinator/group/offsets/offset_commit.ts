@@ -1,0 +1,119 @@
+/**
+ * OffsetCommit and TxnOffsetCommit: stores positions. KIP-98, KIP-345, KIP-447. A commit by a member needs the current
+ * generation and counts as a heartbeat; a commit without a member (by an administrator, or a consumer that assigns
+ * itself) needs a group without members.
+ *
+ * In a transaction the positions take effect when that commits. Producers before KIP-447 name no member. One that does
+ * may commit during a rebalance: the next owner of the partition waits until the transaction has ended.
+ */
+
+import { ErrorCode } from "../../../protocol/error_codes.ts";
+import type {
+  OffsetCommitRequest,
+  OffsetCommitResponse,
+} from "../../../protocol/messages/08_offset_commit.ts";
+import type { Commit } from "../group.ts";
+import { offsetCommitRecord } from "../records.ts";
+import type { GroupShardState } from "../shard_state.ts";
+import type { GroupRecord, RequestOf } from "../types.ts";
+
+/** From these versions on a client knows the errors of consumer groups (KIP-848, KIP-1319). */
+const CONSUMER_ERRORS_FROM = { offsetCommit: 9, txnOffsetCommit: 6 };
+/** The value that leaves the retention to the broker. */
+const NO_RETENTION_TIME = -1;
+
+export function stepOffsetCommit(shard: GroupShardState, commit: Commit): void {
+  const { token, request } = commit;
+  const errorCode = validateCommit(shard, commit);
+  if (errorCode !== ErrorCode.NONE) return shard.reply(token, commitError(request, errorCode));
+
+  const { groupId, memberId } = request;
+  if (!shard.groups.has(groupId)) shard.createGroup(groupId);
+  const group = shard.groupOf(groupId, "classic") ?? null;
+  const member = group?.members.get(memberId);
+  if (member !== undefined && commit.type === "offsetCommit") shard.armSession(member);
+  const { records, response } = readCommit(shard, request);
+  if (records.length === 0) {
+    if (group !== null) shard.dropIfTrivial(group);
+    return shard.reply(token, response);
+  }
+  shard.append({
+    group,
+    records,
+    transaction: commit.type === "txnOffsetCommit" ? commit.transaction : undefined,
+    onSettled: shard.replyWhenSettled(token, response, (failure) => commitError(request, failure)),
+  });
+}
+
+/** A response that refuses every partition of a request. */
+export function commitError(
+  request: Pick<OffsetCommitRequest, "topics">,
+  errorCode: number,
+): OffsetCommitResponse {
+  return {
+    topics: request.topics.map(({ name, topicId, partitions }) => ({
+      name,
+      topicId,
+      partitions: partitions.map(({ partitionIndex }) => ({ partitionIndex, errorCode })),
+    })),
+  };
+}
+
+function validateCommit(shard: GroupShardState, commit: Commit): number {
+  const { type, request, context } = commit;
+  const knowsErrors = context.apiVersion >= CONSUMER_ERRORS_FROM[type];
+  const group = shard.groups.get(request.groupId);
+  if (group === undefined) {
+    if (request.generationIdOrMemberEpoch < 0) return ErrorCode.NONE;
+    return knowsErrors ? ErrorCode.GROUP_ID_NOT_FOUND : ErrorCode.ILLEGAL_GENERATION;
+  }
+  const errorCode = group.checkCommit(commit);
+  return errorCode === ErrorCode.STALE_MEMBER_EPOCH && !knowsErrors
+    ? ErrorCode.ILLEGAL_GENERATION
+    : errorCode;
+}
+
+/** The records of a commit, and the response that is true once they are committed. */
+function readCommit(
+  shard: GroupShardState,
+  request: Commit["request"],
+): { records: GroupRecord[]; response: OffsetCommitResponse } {
+  const commitTimestamp = shard.now.wallMs;
+  const retentionTimeMs = "retentionTimeMs" in request ? request.retentionTimeMs : NO_RETENTION_TIME;
+  const expireTimestamp = retentionTimeMs === NO_RETENTION_TIME ? -1 : commitTimestamp + retentionTimeMs;
+  const records: GroupRecord[] = [];
+  const topics = request.topics.map(({ name, topicId, partitions }) => ({
+    name,
+    topicId,
+    partitions: partitions.map((partition) => {
+      const { partitionIndex } = partition;
+      const metadata = partition.committedMetadata ?? "";
+      if (metadata.length > shard.config.offsetMetadataMaxBytes) {
+        return { partitionIndex, errorCode: ErrorCode.OFFSET_METADATA_TOO_LARGE };
+      }
+      records.push(offsetCommitRecord({ group: request.groupId, topic: name, partition: partitionIndex }, {
+        offset: partition.committedOffset,
+        leaderEpoch: partition.committedLeaderEpoch,
+        metadata,
+        commitTimestamp,
+        expireTimestamp,
+        topicId,
+      }));
+      return { partitionIndex, errorCode: ErrorCode.NONE };
+    }),
+  }));
+  return { records, response: { topics } };
+}
+
+/** Ends a transaction: appends its marker behind all offsets that were committed in it. */
+export function stepEndTransaction(
+  shard: GroupShardState,
+  { token, marker }: RequestOf<"endTransaction">,
+): void {
+  shard.append({
+    group: null,
+    records: [],
+    marker,
+    onSettled: (errorCode) => shard.reply(token, { errorCode }),
+  });
+}

@@ -1,0 +1,95 @@
+/**
+ * OffsetFetch: the offsets of a group that are committed in the log. KIP-447: with requireStable, a member that takes
+ * over a partition waits until the transactions with its offset have ended. KIP-709: a request about several groups is
+ * one event for each of them.
+ */
+
+import { eachOnce } from "../../../core/collections/lists.ts";
+import { ZERO_UUID } from "../../../core/bytes/uuid.ts";
+import { ErrorCode } from "../../../protocol/error_codes.ts";
+import type { OffsetCommitValue } from "../../../protocol/records/offsets.ts";
+import { type GroupOffsets, NO_OFFSETS } from "./offset_store.ts";
+import type { GroupShardState } from "../shard_state.ts";
+import type { OffsetFetchGroup, OffsetFetchGroupResult, RequestOf } from "../types.ts";
+
+type RequestedTopic = NonNullable<OffsetFetchGroup["topics"]>[number];
+type FetchedPartition = OffsetFetchGroupResult["topics"][number]["partitions"][number];
+
+export function stepOffsetFetch(shard: GroupShardState, event: RequestOf<"offsetFetch">): void {
+  const { token, group, requireStable } = event;
+  const errorCode = shard.groups.get(group.groupId)?.checkOffsetFetch(group) ?? ErrorCode.NONE;
+  if (errorCode !== ErrorCode.NONE) return shard.reply(token, fetchError(group, errorCode));
+  const waits = requireStable && shard.mayHaveAppends(group.groupId);
+  if (!waits) return shard.reply(token, fetchOffsets(shard, event));
+  // A stable answer includes the commits that are on their way. Consumers older than 3.9 do not retry a time-out,
+  // but all of them look for the coordinator again.
+  shard.afterInFlight((errorCode) => {
+    const isKnown = errorCode === ErrorCode.NONE;
+    shard.reply(
+      token,
+      isKnown ? fetchOffsets(shard, event) : fetchError(group, ErrorCode.NOT_COORDINATOR),
+    );
+  });
+}
+
+/** A result that refuses the whole group. */
+export function fetchError(group: OffsetFetchGroup, errorCode: number): OffsetFetchGroupResult {
+  return { groupId: group.groupId, topics: [], errorCode };
+}
+
+function fetchOffsets(
+  shard: GroupShardState,
+  { group, requireStable }: RequestOf<"offsetFetch">,
+): OffsetFetchGroupResult {
+  const { groupId } = group;
+  const isThere = (shard.groups.get(groupId)?.state ?? "Dead") !== "Dead";
+  const offsets = isThere ? shard.offsets.group(groupId) : NO_OFFSETS;
+  const answer = (topic: string, index: number, value: OffsetCommitValue | undefined) =>
+    requireStable && shard.pendingOffsets.has(groupId, topic, index)
+      ? fetchedPartition(index, undefined, ErrorCode.UNSTABLE_OFFSET_COMMIT)
+      : fetchedPartition(index, isOfCurrentTopic(shard, topic, value) ? value : undefined);
+  const topics = group.topics === null
+    ? Array.from(offsets, ([name, partitions]) => ({
+      name,
+      partitions: [...partitions].filter(([, value]) => isOfCurrentTopic(shard, name, value))
+        .map(([index, value]) => answer(name, index, value)),
+    }))
+    : distinct(group.topics, offsets).map((topic) => {
+      const partitions = offsets.get(topic.name);
+      const indexes = partitions === undefined ? topic.partitionIndexes : eachOnce(topic.partitionIndexes);
+      return {
+        name: topic.name,
+        topicId: topic.topicId,
+        partitions: indexes.map((index) => answer(topic.name, index, partitions?.get(index))),
+      };
+    });
+  return { groupId, topics, errorCode: ErrorCode.NONE };
+}
+
+/** A topic that was deleted and created again is another one, even while its former offsets are still stored. */
+function isOfCurrentTopic({ topics }: GroupShardState, name: string, value?: OffsetCommitValue): boolean {
+  const current = topics?.byName.get(name)?.id;
+  return current === undefined || value?.topicId === ZERO_UUID || value?.topicId === current;
+}
+
+/** Removes repeated topics that have offsets: the stored metadata may be much longer than the request for it. */
+function distinct(topics: readonly RequestedTopic[], offsets: GroupOffsets): readonly RequestedTopic[] {
+  const stored = topics.filter(({ name }) => offsets.has(name));
+  const asked = new Set(eachOnce(stored, ({ name, partitionIndexes }) => `${name}/${partitionIndexes}`));
+  if (asked.size === stored.length) return topics;
+  return topics.filter((topic) => asked.has(topic) || !offsets.has(topic.name));
+}
+
+function fetchedPartition(
+  partitionIndex: number,
+  value: OffsetCommitValue | undefined,
+  errorCode: number = ErrorCode.NONE,
+): FetchedPartition {
+  return {
+    partitionIndex,
+    committedOffset: value?.offset ?? -1,
+    committedLeaderEpoch: value?.leaderEpoch ?? -1,
+    metadata: value?.metadata ?? "",
+    errorCode,
+  };
+}

@@ -1,0 +1,113 @@
+/**
+ * Offsets that were committed in transactions which are still open (KIP-98): they take effect when the marker comes, or
+ * never. Of two offsets for a partition the later one in the log counts, whichever took effect first.
+ */
+
+import type { Long } from "../../../core/bytes/long.ts";
+import type { OffsetCommitKey, OffsetCommitValue } from "../../../protocol/records/offsets.ts";
+
+interface PendingOffset {
+  readonly producerId: Long;
+  readonly key: OffsetCommitKey;
+  /** Null when a later offset has taken effect already. */
+  value: OffsetCommitValue | null;
+  /** Counts up in the order of the log. */
+  readonly order: number;
+}
+
+/** An offset of a transaction that was committed. */
+export interface DecidedOffset {
+  readonly key: OffsetCommitKey;
+  readonly value: OffsetCommitValue;
+}
+
+const NONE: readonly PendingOffset[] = [];
+
+export class PendingOffsets {
+  readonly #byProducer = new Map<Long, Map<string, PendingOffset>>();
+  /** By group, then by partition. */
+  readonly #byGroup = new Map<string, Map<string, PendingOffset[]>>();
+  #order = 0;
+
+  groupIds(): IterableIterator<string> {
+    return this.#byGroup.keys();
+  }
+
+  hasGroup(groupId: string): boolean {
+    return this.#byGroup.has(groupId);
+  }
+
+  /** Whether a transaction that has an offset for the partition is open. */
+  has(groupId: string, topic: string, partition: number): boolean {
+    return this.#byGroup.get(groupId)?.has(nameOf(topic, partition)) === true;
+  }
+
+  /** The offsets that may still take effect for a group. */
+  *group(groupId: string): Generator<DecidedOffset> {
+    for (const pending of this.#byGroup.get(groupId)?.values() ?? []) {
+      for (const { key, value } of pending) if (value !== null) yield { key, value };
+    }
+  }
+
+  /** Notes an offset of a transaction; a later one of the same transaction replaces it. */
+  add(producerId: Long, key: OffsetCommitKey, value: OffsetCommitValue): void {
+    const name = nameOf(key.topic, key.partition);
+    const ofProducer = entryOf(this.#byProducer, producerId);
+    const ofGroup = entryOf(this.#byGroup, key.group);
+    const others = (ofGroup.get(name) ?? NONE).filter((one) => one.producerId !== producerId);
+    const pending = { producerId, key, value, order: ++this.#order };
+    ofProducer.set(`${key.group} ${name}`, pending);
+    ofGroup.set(name, [...others, pending]);
+  }
+
+  /** An offset has taken effect outside of a transaction: none that is before it in the log may any more. */
+  supersede(key: OffsetCommitKey, before = Infinity): void {
+    for (const pending of this.#byGroup.get(key.group)?.get(nameOf(key.topic, key.partition)) ?? NONE) {
+      if (pending.order < before) pending.value = null;
+    }
+  }
+
+  /** The offset was removed, and what transactions have for it goes as well. */
+  remove(key: OffsetCommitKey): void {
+    for (const pending of this.#byGroup.get(key.group)?.get(nameOf(key.topic, key.partition)) ?? NONE) {
+      this.#drop(pending);
+    }
+  }
+
+  /** Ends a transaction; returns all that it had. Those with a value take effect if it was committed. */
+  end(producerId: Long, committed: boolean): readonly PendingOffset[] {
+    const ended = [...this.#byProducer.get(producerId)?.values() ?? []];
+    for (const pending of ended) {
+      this.#drop(pending);
+      if (committed && pending.value !== null) this.supersede(pending.key, pending.order);
+    }
+    return ended;
+  }
+
+  clear(): void {
+    this.#byProducer.clear();
+    this.#byGroup.clear();
+  }
+
+  #drop({ producerId, key }: PendingOffset): void {
+    const name = nameOf(key.topic, key.partition);
+    const ofProducer = this.#byProducer.get(producerId)!;
+    ofProducer.delete(`${key.group} ${name}`);
+    if (ofProducer.size === 0) this.#byProducer.delete(producerId);
+    const ofGroup = this.#byGroup.get(key.group)!;
+    const others = ofGroup.get(name)!.filter((one) => one.producerId !== producerId);
+    if (others.length > 0) ofGroup.set(name, others);
+    else ofGroup.delete(name);
+    if (ofGroup.size === 0) this.#byGroup.delete(key.group);
+  }
+}
+
+function nameOf(topic: string, partition: number): string {
+  return `${topic}-${partition}`;
+}
+
+function entryOf<Key, Inner>(map: Map<Key, Map<string, Inner>>, key: Key): Map<string, Inner> {
+  let found = map.get(key);
+  if (found === undefined) map.set(key, found = new Map());
+  return found;
+}

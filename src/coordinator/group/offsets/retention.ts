@@ -1,0 +1,66 @@
+/**
+ * Expiry of offsets (`offsets.retention.minutes`, KIP-211): of a group without members, counted from when the last
+ * one left; of a simple group, from each commit; of a stable consumer group, from each commit to a topic that nobody
+ * in it subscribes to any more. A group without members and offsets goes with its last offset.
+ */
+
+import type { OffsetCommitValue } from "../../../protocol/records/offsets.ts";
+import { type Group, isOfType, type RetentionStart } from "../group.ts";
+import { buryGroup } from "./offset_delete.ts";
+import { offsetTombstone } from "../records.ts";
+import type { GroupShardState } from "../shard_state.ts";
+import type { GroupRecord } from "../types.ts";
+
+/** A sweep pauses after about this many offsets and groups, for a millisecond. */
+const SLICE = 10_000;
+const NEXT_SLICE_MS = 1;
+
+/** Looks at the next groups of a sweep, and arms the next slice or the next sweep. */
+export function onRetentionDeadline(shard: GroupShardState): void {
+  shard.sweep ??= shard.groups.values();
+  let budget = SLICE;
+  while (budget > 0) {
+    const next = shard.sweep.next();
+    if (next.done) {
+      shard.sweep = null;
+      shard.armIn(shard.retention, shard.config.offsetsRetentionCheckIntervalMs);
+      return;
+    }
+    budget -= 1 + expireOffsets(shard, next.value);
+  }
+  shard.armIn(shard.retention, NEXT_SLICE_MS);
+}
+
+/** Removes the expired offsets of a group, or the whole group; returns the number of offsets checked. */
+function expireOffsets(shard: GroupShardState, group: Group): number {
+  // The next sweep looks at a group that is being written.
+  const startMs = shard.isWriting(group.groupId) ? null : group.retentionStart();
+  if (startMs === null) return 0;
+  const tombstones: GroupRecord[] = [];
+  let seen = 0;
+  let kept = 0;
+  const isSubscribed = group.subscription();
+  for (const [topic, partitions] of shard.offsets.group(group.groupId)) {
+    const subscribed = isSubscribed(topic);
+    for (const [partition, value] of partitions) {
+      seen++;
+      const isOpen = shard.pendingOffsets.has(group.groupId, topic, partition);
+      if (subscribed || isOpen || !isExpired(shard, value, startMs)) kept++;
+      else tombstones.push(offsetTombstone(group.groupId, topic, partition));
+    }
+  }
+  const isPending = shard.pendingOffsets.hasGroup(group.groupId);
+  const classic = isOfType(group, "classic") ? group : null;
+  const isJoining = classic !== null && classic.pendingJoin.size > 0;
+  const gone = kept === 0 && !isPending && !isJoining && group.state === "Empty";
+  if (gone) buryGroup(shard, group, { reason: "expired" });
+  else if (tombstones.length > 0) shard.append({ group: classic, records: tombstones });
+  return seen;
+}
+
+function isExpired(shard: GroupShardState, value: OffsetCommitValue, startMs: RetentionStart): boolean {
+  const { wallMs } = shard.now;
+  // Commits of versions 2 to 4 may bring an expiry time of their own.
+  if (value.expireTimestamp !== -1) return wallMs >= value.expireTimestamp;
+  return wallMs - startMs(value) >= shard.config.offsetsRetentionMs;
+}

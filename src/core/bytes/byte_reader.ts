@@ -1,0 +1,282 @@
+/**
+ * Big-endian reading of Kafka's primitive types. Every length read from outside is checked against the bytes that
+ * remain before anything is allocated.
+ */
+
+import { DecodeError } from "../errors.ts";
+import type { Uuid } from "../ids.ts";
+import { type Long, toLong } from "./long.ts";
+import { decodeUtf8, encodeUtf8 } from "./utf8.ts";
+import { uuidFromBytes } from "./uuid.ts";
+
+const TWO_POW_32 = 4294967296;
+
+/** How many array elements one message may hold in all, whatever the lengths in it say. */
+export const MAX_ARRAY_ELEMENTS = 1_000_000;
+
+/** The longest string in Kafka, in bytes of UTF-8: its length is an int16 wherever it is not a varint. */
+export const MAX_STRING_BYTES = 32_767;
+/** Strings up to this size always fit: an invalid byte becomes U+FFFD, which takes three bytes. */
+const SAFE_STRING_BYTES = 10_922;
+
+/** Whether a text can be a string in every version of a message. */
+export function fitsString(text: string): boolean {
+  return text.length * 3 <= MAX_STRING_BYTES ||
+    (text.length <= MAX_STRING_BYTES && encodeUtf8(text).length <= MAX_STRING_BYTES);
+}
+
+/** Reads Kafka's primitives from a range of bytes. Throws {@link DecodeError}, never anything else. */
+export class ByteReader {
+  position: number;
+  /**
+   * Whether a string that is longer than {@link MAX_STRING_BYTES} is refused, as Kafka does it everywhere. It is in
+   * requests; what a log holds already has to be read.
+   */
+  refusesLongStrings = false;
+  #bytes: Uint8Array;
+  #end: number;
+  #view: DataView;
+  #elementsLeft = MAX_ARRAY_ELEMENTS;
+
+  constructor(bytes: Uint8Array, from = 0, to: number = bytes.length) {
+    this.#bytes = bytes;
+    this.position = from;
+    this.#end = to;
+    this.#view = new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength);
+  }
+
+  /** Starts again, perhaps with other bytes. Reusing a reader costs nothing, a new one a little. */
+  restart(bytes: Uint8Array, from: number, to: number): void {
+    if (bytes !== this.#bytes) {
+      this.#bytes = bytes;
+      this.#view = new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength);
+    }
+    this.position = from;
+    this.#end = to;
+    this.#elementsLeft = MAX_ARRAY_ELEMENTS;
+  }
+
+  get bytes(): Uint8Array {
+    return this.#bytes;
+  }
+
+  /** Where the range ends. */
+  get end(): number {
+    return this.#end;
+  }
+
+  get remaining(): number {
+    return this.#end - this.position;
+  }
+
+  /** Moves past `length` bytes and returns where they began. */
+  take(length: number): number {
+    const at = this.position;
+    if (length < 0 || length > this.#end - at) {
+      throw new DecodeError(`read ${length} bytes at ${at}: only ${this.#end - at} remain`);
+    }
+    this.position = at + length;
+    return at;
+  }
+
+  readInt8(): number {
+    return this.#view.getInt8(this.take(1));
+  }
+
+  readUint8(): number {
+    return this.#view.getUint8(this.take(1));
+  }
+
+  readBool(): boolean {
+    return this.#view.getInt8(this.take(1)) !== 0;
+  }
+
+  readInt16(): number {
+    return this.#view.getInt16(this.take(2));
+  }
+
+  readUint16(): number {
+    return this.#view.getUint16(this.take(2));
+  }
+
+  readInt32(): number {
+    return this.#view.getInt32(this.take(4));
+  }
+
+  readUint32(): number {
+    return this.#view.getUint32(this.take(4));
+  }
+
+  /** The number nearest to an int64: the same up to 2^53-1, and 2^63 for 2^63-1. */
+  readInt64(): number {
+    const at = this.take(8);
+    const high = this.#view.getInt32(at);
+    const low = this.#view.getInt32(at + 4);
+    // Most fit 32 bits, and stay integers for the machine too.
+    return high === low >> 31 ? low : high * TWO_POW_32 + (low >>> 0);
+  }
+
+  /** An int64 with all its digits. */
+  readLong(): Long {
+    const value = this.readInt64();
+    return Number.isSafeInteger(value) ? value : this.#view.getBigInt64(this.position - 8);
+  }
+
+  readFloat64(): number {
+    return this.#view.getFloat64(this.take(8));
+  }
+
+  readUuid(): Uuid {
+    return uuidFromBytes(this.#bytes, this.take(16));
+  }
+
+  /** An unsigned varint of at most 5 bytes (32 bits). */
+  readUvarint(): number {
+    // Integer arithmetic where possible: after a length that is a float, every position would be slow.
+    let value = 0;
+    for (let shift = 0; shift < 28; shift += 7) {
+      const byte = this.readUint8();
+      value |= (byte & 127) << shift;
+      if (byte < 128) return value;
+    }
+    const last = this.readUint8();
+    if (last < 16) return value + last * 2 ** 28;
+    throw new DecodeError(`read unsigned varint ending at ${this.position}: more than 32 bits`);
+  }
+
+  /** A zigzag varint of at most 32 bits. */
+  readVarint(): number {
+    const raw = this.readUvarint();
+    return (raw >>> 1) ^ -(raw & 1);
+  }
+
+  /** A zigzag varint of at most 64 bits. */
+  readVarlong(): Long {
+    const from = this.position;
+    // Most fit in one byte, and integer arithmetic is faster.
+    const first = this.readUint8();
+    if (first < 128) return (first >>> 1) ^ -(first & 1);
+    let value = first & 127;
+    for (let factor = 128; factor < 2 ** 49; factor *= 128) {
+      const byte = this.readUint8();
+      value += (byte & 127) * factor;
+      if (byte < 128) return value % 2 === 0 ? value / 2 : -(value + 1) / 2;
+    }
+    this.position = from;
+    return this.#readWideVarlong();
+  }
+
+  #readWideVarlong(): Long {
+    let value = 0n;
+    for (let shift = 0n; shift < 70n; shift += 7n) {
+      const byte = this.readUint8();
+      value |= BigInt(byte & 127) << shift;
+      if (byte >= 128) continue;
+      if (value >= 2n ** 64n) break;
+      return toLong((value >> 1n) ^ -(value & 1n));
+    }
+    throw new DecodeError(`read varlong ending at ${this.position}: more than 64 bits`);
+  }
+
+  /** A view (no copy) of the next `length` bytes. */
+  readView(length: number): Uint8Array {
+    const at = this.take(length);
+    return this.#bytes.subarray(at, at + length);
+  }
+
+  readUtf8(length: number): string {
+    const at = this.take(length);
+    if (length > SAFE_STRING_BYTES && this.refusesLongStrings) return this.#readLongUtf8(at, length);
+    return decodeUtf8(this.#bytes, at, at + length);
+  }
+
+  /** A string that can be written again: as a key of a record, and in answers of every version. */
+  #readLongUtf8(at: number, length: number): string {
+    if (length <= MAX_STRING_BYTES) {
+      const text = decodeUtf8(this.#bytes, at, at + length);
+      if (encodeUtf8(text).length <= MAX_STRING_BYTES) return text;
+    }
+    throw new DecodeError(`read string at ${at}: it exceeds ${MAX_STRING_BYTES} bytes`);
+  }
+
+  /** A string with an int16 length; null for -1. */
+  readNullableString(): string | null {
+    const length = this.readInt16();
+    return length === -1 ? null : this.readUtf8(length);
+  }
+
+  readString(): string {
+    return this.readUtf8(this.readInt16());
+  }
+
+  /** A string with an unsigned varint of length + 1 (KIP-482); null for 0. */
+  readCompactNullableString(): string | null {
+    const length = this.readUvarint();
+    return length === 0 ? null : this.readUtf8(length - 1);
+  }
+
+  readCompactString(): string {
+    return this.readUtf8(this.readUvarint() - 1);
+  }
+
+  readNullableBytes(): Uint8Array | null {
+    const length = this.readInt32();
+    return length === -1 ? null : this.readView(length);
+  }
+
+  readBytes(): Uint8Array {
+    return this.readView(this.readInt32());
+  }
+
+  readCompactNullableBytes(): Uint8Array | null {
+    const length = this.readUvarint();
+    return length === 0 ? null : this.readView(length - 1);
+  }
+
+  readCompactBytes(): Uint8Array {
+    return this.readView(this.readUvarint() - 1);
+  }
+
+  /**
+   * The length of an array whose elements take at least `minElementBytes` each; -1 for a null array.
+   * Both the bytes that remain and the message's budget of elements bound it.
+   */
+  readArrayLength(minElementBytes: number): number {
+    return this.#checkedArrayLength(this.readInt32(), minElementBytes);
+  }
+
+  readCompactArrayLength(minElementBytes: number): number {
+    return this.#checkedArrayLength(this.readUvarint() - 1, minElementBytes);
+  }
+
+  #checkedArrayLength(length: number, minElementBytes: number): number {
+    if (length < -1 || length * minElementBytes > this.remaining) {
+      throw new DecodeError(
+        `read array at ${this.position}: ${length} elements do not fit in ${this.remaining} bytes`,
+      );
+    }
+    if (length > this.#elementsLeft) {
+      throw new DecodeError(
+        `read array at ${this.position}: a message holds at most ${MAX_ARRAY_ELEMENTS} elements`,
+      );
+    }
+    if (length > 0) this.#elementsLeft -= length;
+    return length;
+  }
+
+  /** Checks that a tagged field was read to its end, or skips an unknown one. */
+  endTagged(tag: number, after: number): void {
+    if (this.position > after) {
+      throw new DecodeError(`read tag ${tag} ending at ${after}: its content exceeds its declared size`);
+    }
+    this.position = after;
+  }
+
+  /** Skips a section of unknown tagged fields (KIP-482). */
+  skipTaggedFields(): void {
+    for (let left = this.readUvarint(); left > 0; left--) {
+      this.readUvarint();
+      this.take(this.readUvarint());
+    }
+  }
+}

@@ -1,0 +1,57 @@
+/** Text to bytes and back, as Java does it. */
+
+import { isSameList } from "../collections/lists.ts";
+
+/** Keeps a leading U+FEFF, which is part of the text and not a mark of its encoding. */
+const utf8Decoder = new TextDecoder("utf-8", { ignoreBOM: true });
+const utf8Encoder = new TextEncoder();
+
+/** The longest text that is looked for among {@link recent}. */
+const REMEMBERED_LENGTH = 64;
+const RECENT_COUNT = 256;
+/** The short texts that were decoded last: every request repeats the same names, and creating strings is slow. */
+const recent: string[] = new Array(RECENT_COUNT).fill("");
+
+/** Decodes UTF-8; malformed sequences become U+FFFD, as Java does it. */
+export function decodeUtf8(bytes: Uint8Array, from: number, to: number): string {
+  if (to - from > REMEMBERED_LENGTH) return utf8Decoder.decode(bytes.subarray(from, to));
+  let hash = 0;
+  for (let index = from; index < to; index++) {
+    const byte = bytes[index]!;
+    if (byte > 127) return utf8Decoder.decode(bytes.subarray(from, to));
+    hash = (Math.imul(hash, 31) + byte) | 0;
+  }
+  const place = (hash ^ (hash >>> 8)) & (RECENT_COUNT - 1);
+  const known = recent[place]!;
+  if (isAscii(known, bytes, from, to)) return known;
+  let text = "";
+  for (let index = from; index < to; index++) text += String.fromCharCode(bytes[index]!);
+  return recent[place] = text;
+}
+
+/** Whether bytes, all of them ASCII, are those of `text`. */
+function isAscii(text: string, bytes: Uint8Array, from: number, to: number): boolean {
+  if (text.length !== to - from) return false;
+  for (let index = 0; index < text.length; index++) {
+    if (text.charCodeAt(index) !== bytes[from + index]) return false;
+  }
+  return true;
+}
+
+/** The text of bytes that are UTF-8, and null otherwise. */
+export function textOf(bytes: Uint8Array): string | null {
+  const text = decodeUtf8(bytes, 0, bytes.length);
+  if (!text.includes("\uFFFD")) return text;
+  const again = encodeUtf8(text);
+  return isSameList(again, bytes) ? text : null;
+}
+
+/** The UTF-8 bytes of `text`. */
+export function encodeUtf8(text: string): Uint8Array<ArrayBuffer> {
+  return utf8Encoder.encode(text) as Uint8Array<ArrayBuffer>;
+}
+
+/** Encodes `text` at the start of `target`, which has room for it; returns how many bytes it took. */
+export function encodeUtf8Into(text: string, target: Uint8Array): number {
+  return utf8Encoder.encodeInto(text, target).written;
+}

@@ -1,0 +1,222 @@
+/**
+ * JSON whose numbers keep their original text. Amounts such as 10.50 and 64-bit ids are common in records, and a
+ * JavaScript number would change them.
+ */
+
+import { type Long, parseLong } from "../bytes/long.ts";
+import { decodeUtf8 } from "../bytes/utf8.ts";
+
+/**
+ * Matches every number that JavaScript would write in another way: with an exponent, with trailing zeros or many
+ * leading ones after the point, with more than 15 digits, or a negative zero.
+ */
+const MAY_LOSE_PRECISION = /\d(?:[eE]|\.(?:\d*0(?!\d)|0{6})|[\d.]{15})|-0(?![\d.])/;
+
+/** A value that JSON.stringify writes as `text` (ECMAScript 2026); older runtimes have no such thing. */
+const { rawJSON } = JSON as { readonly rawJSON?: (text: string) => unknown };
+
+/** A number that JavaScript would write in another way. */
+export class WrittenNumber {
+  /** As it stands in the JSON text that it comes from. */
+  readonly text: string;
+
+  constructor(text: string) {
+    this.text = text;
+  }
+
+  /** For JSON.stringify. Throws where only {@link printExact} can write the text. */
+  toJSON(): unknown {
+    if (rawJSON === undefined) throw new TypeError("this runtime cannot write a number as a text");
+    return rawJSON(this.text);
+  }
+}
+
+/** Valid JSON that {@link printExact} writes as it is, so that nobody has to parse it. */
+export class WrittenJson {
+  readonly utf8: Uint8Array;
+
+  constructor(utf8: Uint8Array) {
+    this.utf8 = utf8;
+  }
+
+  get text(): string {
+    return decodeUtf8(this.utf8, 0, this.utf8.length);
+  }
+
+  toJSON(): never {
+    throw NEEDS_PRINTING;
+  }
+}
+
+const NEEDS_PRINTING = new TypeError("only printExact can write JSON that is a text");
+
+/** The number nearest to a {@link WrittenNumber}; any other value as it is. */
+export function plainNumber(value: unknown): unknown {
+  return value instanceof WrittenNumber ? Number(value.text) : value;
+}
+
+/** Whether a value of JSON is an object. */
+export function isFields(value: unknown): value is Readonly<Record<string, unknown>> {
+  return typeof value === "object" && value !== null && !Array.isArray(value) &&
+    !(value instanceof WrittenNumber);
+}
+
+/** The int64 that a value of JSON is; null for anything else. */
+export function longOf(value: unknown): Long | null {
+  if (Number.isSafeInteger(value)) return value as number;
+  // Beyond 2^53-1 a plain number is one that JavaScript writes with the same digits.
+  if (typeof value === "number") return parseLong(String(value));
+  if (!(value instanceof WrittenNumber)) return null;
+  const number = Number(value.text);
+  // A double drops the fraction of 1e-400 and of 1.0000000000000000001.
+  const [, whole = "", fraction = "", exponent = 0] = /(\d+)\.?(\d*)(?:e(.+))?/i.exec(value.text) ?? [];
+  const hasFraction = /[1-9]/.test((whole + fraction).slice(Math.max(0, whole.length + Number(exponent))));
+  return parseLong(value.text) ?? (Number.isSafeInteger(number) && !hasFraction ? number : null);
+}
+
+/** How deep arrays and objects may be nested, because functions that walk over them are recursive. */
+export const MAX_NESTING = 512;
+
+/**
+ * Parses JSON; a number that JavaScript would write in another way becomes a {@link WrittenNumber}. Throws
+ * `SyntaxError`, also for what is nested deeper than {@link MAX_NESTING}.
+ */
+export function parseExact(text: string): unknown {
+  checkNesting(text);
+  return parseDigits(text);
+}
+
+/** Throws `SyntaxError` for what is nested deeper than {@link MAX_NESTING}. */
+export function checkNesting(text: string): void {
+  if (text.length > MAX_NESTING && isTooDeep(text)) {
+    throw new SyntaxError(`it is nested deeper than ${MAX_NESTING} levels`);
+  }
+}
+
+/** The same as {@link parseExact} for what is known not to be nested too deep. */
+export function parseDigits(text: string): unknown {
+  const value: unknown = JSON.parse(text);
+  return MAY_LOSE_PRECISION.test(text) ? new Parser(text).value() : value;
+}
+
+/** Parses a text that is known to be JSON. */
+class Parser {
+  readonly #text: string;
+  #at = 0;
+
+  constructor(text: string) {
+    this.#text = text;
+  }
+
+  value(): unknown {
+    switch (this.#next()) {
+      case "[":
+        return this.#list();
+      case "{":
+        return this.#fields();
+      case '"':
+        return this.#string();
+    }
+    WORD.lastIndex = this.#at;
+    const word = WORD.exec(this.#text)![0];
+    this.#at += word.length;
+    const value: unknown = JSON.parse(word);
+    return typeof value === "number" && String(value) !== word ? new WrittenNumber(word) : value;
+  }
+
+  /** The character that the next value, name or end begins with: in JSON, commas and colons say nothing more. */
+  #next(): string {
+    for (;; this.#at++) {
+      const character = this.#text[this.#at]!;
+      if (character > " " && character !== "," && character !== ":") return character;
+    }
+  }
+
+  #list(): unknown[] {
+    const list: unknown[] = [];
+    for (this.#at++; this.#next() !== "]";) list.push(this.value());
+    this.#at++;
+    return list;
+  }
+
+  #fields(): object {
+    const fields = {};
+    for (this.#at++; this.#next() !== "}";) setField(fields, this.#string(), this.value());
+    this.#at++;
+    return fields;
+  }
+
+  #string(): string {
+    const from = this.#at;
+    this.#at = endOfString(this.#text, from + 1) + 1;
+    return JSON.parse(this.#text.slice(from, this.#at));
+  }
+}
+
+/** A number, or true, false or null. */
+const WORD = /[^,\]}\s]+/y;
+
+/** Sets a field as JSON.parse does, whatever its name. */
+export function setField(target: object, name: string, value: unknown): void {
+  if (name !== "__proto__") (target as Record<string, unknown>)[name] = value;
+  else Object.defineProperty(target, name, { value, configurable: true, enumerable: true, writable: true });
+}
+
+/**
+ * What `JSON.stringify(value, null, indent)` gives for plain data, in which numbers may also be a {@link WrittenNumber}
+ * or a bigint.
+ */
+export function printExact(value: unknown, indent = 0): string {
+  try {
+    return JSON.stringify(value, null, indent);
+  } catch {
+    return printed(value, { margin: indent === 0 ? "" : "\n", indent: " ".repeat(indent) });
+  }
+}
+
+/** `margin` is what stands before each line. */
+function printed(value: unknown, layout: { readonly margin: string; readonly indent: string }): string {
+  if (typeof value === "bigint") return String(value);
+  if (value instanceof WrittenNumber || value instanceof WrittenJson) return value.text;
+  if (typeof value !== "object" || value === null) return JSON.stringify(value) ?? "null";
+  const inner = { ...layout, margin: layout.margin + layout.indent };
+  const colon = layout.margin === "" ? ":" : ": ";
+  const [open, close] = Array.isArray(value) ? "[]" : "{}";
+  const items = Array.isArray(value)
+    ? value.map((one) => printed(one, inner))
+    : Object.entries(value).filter(([, one]) => one !== undefined)
+      .map(([name, one]) => `${JSON.stringify(name)}${colon}${printed(one, inner)}`);
+  if (items.length === 0) return `${open}${close}`;
+  return `${open}${inner.margin}${items.join(`,${inner.margin}`)}${layout.margin}${close}`;
+}
+
+/** Scans the text without parsing it, because a parser would take seconds for very deep nesting. */
+function isTooDeep(text: string): boolean {
+  let depth = 0;
+  for (let at = 0; at < text.length; at++) {
+    switch (text.charCodeAt(at)) {
+      case 0x22: // "
+        at = endOfString(text, at + 1);
+        break;
+      case 0x5b: // [
+      case 0x7b: // {
+        if (++depth > MAX_NESTING) return true;
+        break;
+      case 0x5d: // ]
+      case 0x7d: // }
+        depth--;
+    }
+  }
+  return false;
+}
+
+/** Where the quote is that ends a string; the length of the text when there is none. */
+export function endOfString(text: string, from: number): number {
+  for (let at = from;; at++) {
+    at = text.indexOf('"', at);
+    if (at < 0) return text.length;
+    let escapes = 0;
+    while (text.charCodeAt(at - 1 - escapes) === 0x5c) escapes++;
+    if (escapes % 2 === 0) return at;
+  }
+}

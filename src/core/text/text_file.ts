@@ -1,0 +1,70 @@
+/**
+ * The text of a file that people or their programs have saved: Windows writes byte-order marks and UTF-16, and older
+ * editors write one byte for each letter.
+ */
+
+import { messageOf, UsageError } from "../errors.ts";
+import { textOf } from "../bytes/utf8.ts";
+
+/** How much of a file without a byte order mark is checked for UTF-16. */
+const SAMPLE_BYTES = 256;
+
+/** The text without its byte-order mark, from UTF-8 or UTF-16; null when it is neither. */
+export function textOfFile(bytes: Uint8Array): string | null {
+  const [first, second, third] = bytes;
+  if (first === 0xef && second === 0xbb && third === 0xbf) return textOf(bytes.subarray(3));
+  if (first === 0xff && second === 0xfe) return utf16(bytes.subarray(2), 0);
+  if (first === 0xfe && second === 0xff) return utf16(bytes.subarray(2), 1);
+  const lowByte = lowByteOfPairs(bytes);
+  return lowByte === null ? textOf(bytes) : utf16(bytes, lowByte);
+}
+
+/** The same for a file that cannot be anything else: throws {@link UsageError} with its name when it is neither. */
+export function savedText(name: string, bytes: Uint8Array): string {
+  const text = textOfFile(bytes);
+  if (text === null) throw new UsageError(`${name} is neither UTF-8 nor UTF-16; save it as UTF-8`);
+  return text;
+}
+
+/** The same for files whose other encoding is only in comments, or is the one that Java expects: one byte a letter. */
+export function anyText(bytes: Uint8Array): string {
+  return textOfFile(bytes) ?? latin1Of(bytes);
+}
+
+/** Why a line is not JSON: what the parser says, or that it holds all lines of a file that old programs have saved. */
+export function notJson(line: string, error: unknown): string {
+  return /\}\s*\r\s*\{/.test(line)
+    ? "this file has CR line endings; save it with LF or CRLF"
+    : `it is not JSON: ${messageOf(error)}`;
+}
+
+/** Where the low byte of each pair is when every other byte of the beginning is zero: 0 or 1; null for no UTF-16. */
+function lowByteOfPairs(bytes: Uint8Array): 0 | 1 | null {
+  const sample = bytes.subarray(0, Math.min(SAMPLE_BYTES, bytes.length & ~1));
+  if (sample.length < 4) return null;
+  const zeros = [0, 0];
+  for (let index = 0; index < sample.length; index++) if (sample[index] === 0) zeros[index & 1]!++;
+  const most = sample.length / 2 * 0.7;
+  if (zeros[0] === 0 && zeros[1]! > most) return 0;
+  return zeros[1] === 0 && zeros[0]! > most ? 1 : null;
+}
+
+/** UTF-16 whose low bytes are the first (0, little-endian) or the second ones; null when a byte is missing. */
+function utf16(bytes: Uint8Array, lowByte: 0 | 1): string | null {
+  if (bytes.length % 2 === 1) return null;
+  const ordered = bytes.slice();
+  if (lowByte === 1) {
+    for (let index = 0; index < ordered.length; index += 2) {
+      ordered[index] = bytes[index + 1]!;
+      ordered[index + 1] = bytes[index]!;
+    }
+  }
+  return new TextDecoder("utf-16le").decode(ordered);
+}
+
+/** One letter a byte, as Java reads .properties files (ISO 8859-1). */
+export function latin1Of(bytes: Uint8Array): string {
+  let text = "";
+  for (const byte of bytes) text += String.fromCharCode(byte);
+  return text;
+}

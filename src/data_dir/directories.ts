@@ -1,0 +1,165 @@
+/** The data directories of a node: their paths, locks and owners. */
+
+import type { BrokerConfig } from "../config/broker_config.ts";
+import { META_PROPERTIES, type MetaProperties, openMetaProperties } from "../quorum/files/meta_properties.ts";
+import { UsageError } from "../core/errors.ts";
+import type { Uuid } from "../core/ids.ts";
+import type { Logger } from "../core/logger.ts";
+import { RECOVERY_POINT_CHECKPOINT } from "../log/files/file_names.ts";
+import { type DirectoryLock, type Disk, DiskError } from "../platform/disk.ts";
+import type { Platform } from "../platform/platform.ts";
+import { readNotes } from "./node_notes.ts";
+import { partitionIn } from "../log/files/directory_entries.ts";
+import { METADATA_LOG } from "../quorum/files/metadata_log.ts";
+
+interface DirectoryWorld {
+  readonly disk: Disk;
+  readonly logger: Logger;
+}
+
+export interface NodeDirectories {
+  /** The directories of partitions (`log.dirs`), one or more. */
+  readonly logs: readonly string[];
+  /** The directory of the metadata log: `metadata.log.dir`, or the first of `logs`. */
+  readonly metadata: string;
+  /** The directories of `logs` that had replicas but are now empty or failing, with their former ids. */
+  readonly missing: ReadonlyMap<string, Uuid>;
+}
+
+/** The `meta.properties` of each directory. */
+export interface NodeMetas {
+  readonly logs: readonly MetaProperties[];
+  readonly metadata: MetaProperties;
+}
+
+/** The directories that a node is configured with. Throws {@link UsageError} when one is named twice. */
+export function nodeDirectories(config: BrokerConfig, { disk, logger }: DirectoryWorld): NodeDirectories {
+  const logs = config.get("log.dirs") ?? config.get("log.dir");
+  if (logs.length === 0 || new Set(logs).size < logs.length) {
+    throw new UsageError(
+      `log.dirs: invalid value "${logs.join(",")}"; expected one or more directories without duplicates`,
+    );
+  }
+  const wanted = config.get("metadata.log.dir") ?? logs[0]!;
+  const metadata = logs.find((path) => isSamePath(path, wanted)) ?? wanted;
+  const missing = new Map<string, Uuid>();
+  for (const [path, id] of readNotes(disk, metadata).logDirs ?? []) {
+    const reason = logs.includes(path) ? problemOf(disk, path) : null;
+    if (reason === null) continue;
+    missing.set(path, id);
+    logger.error("a log directory that had replicas cannot be used", { path, reason });
+  }
+  if (missing.size === logs.length) {
+    throw new UsageError(
+      `log.dirs: ${[...missing.keys()].join()} had replicas and cannot be used: ${problemOf(disk, logs[0]!)}`,
+    );
+  }
+  return { logs, metadata, missing };
+}
+
+/** Ignores a trailing slash. */
+function isSamePath(one: string, other: string): boolean {
+  return one.replace(/\/+$/, "") === other.replace(/\/+$/, "");
+}
+
+/** Why a directory that had replicas cannot be used; null when it can. */
+function problemOf(disk: Disk, path: string): string | null {
+  if (!disk.exists(`${path}/${META_PROPERTIES}`) && !hasLogs(disk, path)) return `it is empty now: ${HINT}`;
+  try {
+    disk.lockDirectory(path).release();
+    return null;
+  } catch (error) {
+    if (!(error instanceof DiskError)) throw error;
+    // A lock held by another process is not a disk failure; it aborts the start later.
+    return error.code === "locked" ? null : error.message;
+  }
+}
+
+/** Whether a directory contains logs. A replaced or unmounted disk has none. */
+export function hasLogs(disk: Disk, directory: string): boolean {
+  return disk.exists(`${directory}/${RECOVERY_POINT_CHECKPOINT}`);
+}
+
+/**
+ * An unmounted disk leaves an empty or missing directory. Data written there would be hidden once the disk is mounted.
+ */
+const HINT =
+  `mount its disk and start again; if the disk is lost, create an empty file ${META_PROPERTIES} in it`;
+
+/**
+ * The directories to record for the next start. Empty for a node with a single directory, which has nothing to compare
+ * it with.
+ */
+export function directoriesToNote(
+  { logs, metadata }: NodeDirectories,
+  metas: NodeMetas,
+): ReadonlyMap<string, Uuid> {
+  const ids = logs.map((path, index) => [path, metas.logs[index]!.directoryId] as const);
+  return new Map(ids.filter(([path]) => path !== metadata));
+}
+
+/** Locks directories, and creates missing ones. Throws `DiskError`. */
+export function lockDirectories(
+  { logs, metadata, missing }: NodeDirectories,
+  { disk }: Platform,
+): DirectoryLock[] {
+  const locks: DirectoryLock[] = [];
+  try {
+    for (const directory of new Set([metadata, ...logs])) {
+      if (missing.has(directory)) continue;
+      disk.makeDirectory(directory);
+      locks.push(disk.lockDirectory(directory));
+    }
+  } catch (error) {
+    for (const lock of locks) lock.release();
+    throw error;
+  }
+  return locks;
+}
+
+/** Writes `meta.properties` in each directory, or checks the node and cluster in it. Throws {@link UsageError}. */
+export async function openMetas(
+  { logs, metadata, missing }: NodeDirectories,
+  platform: Platform,
+  expected: Parameters<typeof openMetaProperties>[2],
+): Promise<NodeMetas> {
+  const first = await openMetaProperties(platform, metadata, expected);
+  const { clusterId } = first;
+  const others: MetaProperties[] = [];
+  for (const directory of logs) {
+    const directoryId = missing.get(directory);
+    if (directory === metadata) others.push(first);
+    else if (directoryId !== undefined) others.push({ ...first, directoryId });
+    else others.push(await openMetaProperties(platform, directory, { ...expected, clusterId }));
+  }
+  return { metadata: first, logs: others };
+}
+
+/**
+ * Without its metadata log a node would treat its own topics as unknown. Logs an error when the log is missing, and
+ * throws {@link UsageError} when it is in another directory than the configs say.
+ */
+export function checkMetadataPlace({ logs, metadata }: NodeDirectories, disk: Disk, logger: Logger): void {
+  if (disk.exists(`${metadata}/${METADATA_LOG}`)) return;
+  const actual = logs.find((directory) => disk.exists(`${directory}/${METADATA_LOG}`));
+  if (actual !== undefined) {
+    throw new UsageError(
+      `metadata.log.dir: the metadata log is in ${actual}, not in ${metadata}; expected ` +
+        `metadata.log.dir=${actual}, or that directory first in log.dirs`,
+    );
+  }
+  const partitions = logs.reduce((count, directory) => count + partitionCount(disk, directory), 0);
+  if (partitions === 0) return;
+  const message =
+    "the metadata log is missing, but partition logs exist: partitions unknown to the cluster will be " +
+    "renamed, not deleted. To restore them, stop this node, restore the metadata log, and rename " +
+    "TOPIC-PARTITION.ID-stray to TOPIC-PARTITION";
+  logger.error(message, { missing: `${metadata}/${METADATA_LOG}`, partitions });
+}
+
+function partitionCount(disk: Disk, directory: string): number {
+  if (!disk.exists(directory)) return 0;
+  const isPartition = ({ name, isDirectory }: { readonly name: string; readonly isDirectory: boolean }) =>
+    isDirectory && partitionIn(disk, directory, name) !== null;
+  return disk.list(directory).filter(isPartition).length;
+}

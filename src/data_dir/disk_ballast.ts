@@ -1,0 +1,75 @@
+/**
+ * Reserves some disk space for the metadata log and for restarts, with a ballast file. Other programs may fill a disk
+ * completely, and a node that cannot write the metadata log would continue with old metadata.
+ */
+
+import type { Logger } from "../core/logger.ts";
+import type { Disk } from "../platform/disk.ts";
+import { DiskError } from "../platform/disk.ts";
+import { every } from "../platform/time/every.ts";
+import type { Timer, Timers } from "../platform/platform.ts";
+
+const FILE = ".sluice_ballast";
+const LOOK_INTERVAL_MS = 500;
+/** The size of the ballast as a fraction of `log.reserved.disk.bytes`, capped at the same fraction of the disk. */
+const PART_OF_RESERVE = 1 / 16;
+const PART_OF_DISK = 1 / 50;
+/** The file is written again when the free space is this many times its size. */
+const FREE_SPACE_FACTOR = 4;
+const PIECE_BYTES = 1024 * 1024;
+
+export interface DiskBallastParts {
+  readonly disk: Disk;
+  readonly timers: Timers;
+  readonly logger: Logger;
+  /** `log.reserved.disk.bytes`; 0 disables the ballast. */
+  readonly reservedBytes: () => number;
+}
+
+export class DiskBallast {
+  readonly #parts: DiskBallastParts;
+  readonly #path: string;
+  readonly #directory: string;
+  readonly #timer: Timer;
+
+  /** Removes the file at once when the disk of `directory` is full, so that a node can start on it. */
+  constructor(parts: DiskBallastParts, directory: string) {
+    this.#parts = parts;
+    this.#directory = directory;
+    this.#path = `${directory}/${FILE}`;
+    this.#look(false);
+    this.#timer = every(parts.timers, LOOK_INTERVAL_MS, () => this.#look(true));
+  }
+
+  stop(): void {
+    this.#timer.cancel();
+  }
+
+  #look(mayFill: boolean): void {
+    const { disk, logger, reservedBytes } = this.#parts;
+    try {
+      const { totalBytes, freeBytes } = disk.space(this.#directory);
+      const wanted = Math.floor(Math.min(reservedBytes() * PART_OF_RESERVE, totalBytes * PART_OF_DISK));
+      const size = disk.exists(this.#path) ? disk.fileSize(this.#path) : 0;
+      if (size > 0 && freeBytes < wanted / 2) {
+        this.#resize(size, 0);
+        logger.warn("the disk is full: using the space reserved for metadata", { bytes: size });
+      } else if (mayFill && size < wanted && freeBytes > wanted * FREE_SPACE_FACTOR) {
+        this.#resize(size, Math.min(wanted, size + PIECE_BYTES));
+      }
+    } catch (error) {
+      // The disk is full or failing; other components report that.
+      if (!(error instanceof DiskError)) throw error;
+    }
+  }
+
+  #resize(from: number, to: number): void {
+    const file = this.#parts.disk.open(this.#path, { create: true });
+    try {
+      if (to < from) file.truncate(to);
+      else file.write(new Uint8Array(to - from), from);
+    } finally {
+      file.close();
+    }
+  }
+}

@@ -1,0 +1,124 @@
+/** Converts a node's configs to the settings of its log manager. */
+
+import { isCordoned, logConfigOf, percentOrNull } from "../broker/replica/log_configs.ts";
+import { isInternalTopic } from "../core/topic_names.ts";
+import type { BrokerConfig } from "../config/broker_config.ts";
+import type { Logger } from "../core/logger.ts";
+import type { CompactionRunnerSettings } from "../log/compaction/compaction_runner.ts";
+import type { LogManager, LogManagerOptions } from "../log/log_manager.ts";
+import type { LogEvent } from "../log/log_context.ts";
+import type { Platform } from "../platform/platform.ts";
+import { METADATA_TOPIC } from "../quorum/files/metadata_log.ts";
+import type { NodeDirectories } from "./directories.ts";
+
+export function logManagerOptions(
+  node: { readonly platform: Platform; readonly config: BrokerConfig },
+  { logs: directories, missing }: Pick<NodeDirectories, "logs" | "missing">,
+  reports: LogReports,
+): LogManagerOptions {
+  const { platform, config } = node;
+  // Use the broker's defaults until the metadata, which has the topic configs, is replayed.
+  const defaults = logConfigOf(config.topic());
+  return {
+    platform,
+    directories,
+    missing: new Set(missing.keys()),
+    configOf: () => defaults,
+    // The controller manages the metadata log itself.
+    isForeign: ({ topic }) => topic === METADATA_TOPIC,
+    // Internal topics are checked first, because groups and transactions wait for their coordinators.
+    checkLater: { isUrgent: isInternalTopic },
+    isCordoned: (directory) => isCordoned(config, directory),
+    lock: false,
+    report: (event) => reports.take(event),
+    producerIdCheckIntervalMs: config.get("producer.id.expiration.check.interval.ms"),
+    producerIdExpirationMs: config.get("producer.id.expiration.ms"),
+    checkpointIntervalMs: config.get("log.flush.offset.checkpoint.interval.ms"),
+    highWatermarkCheckpointIntervalMs: config.get("replica.high.watermark.checkpoint.interval.ms"),
+  };
+}
+
+/** Starts retention and compaction. Call it once every log has the configs of its topic. */
+export function startCleaning(logs: LogManager, config: BrokerConfig): void {
+  logs.startRetention({
+    checkIntervalMs: config.get("log.retention.check.interval.ms"),
+    firstCheckMs: config.get("log.initial.task.delay.ms"),
+    diskPercent: () => percentOrNull(config.get("log.retention.disk.percent")),
+  });
+  logs.startCompaction(compactionSettings(config));
+  logs.startScrubbing(() => config.get("log.scrub.interval.ms"));
+  config.onChange(() => {
+    logs.compaction.settings = compactionSettings(config);
+    logs.context.producerIdExpirationMs = config.get("producer.id.expiration.ms");
+  });
+}
+
+/** The current compaction settings. */
+export function compactionSettings(config: BrokerConfig): CompactionRunnerSettings {
+  return {
+    isEnabled: config.get("log.cleaner.enable"),
+    backoffMs: config.get("log.cleaner.backoff.ms"),
+    mapBytes: config.get("log.cleaner.dedupe.buffer.size"),
+    maxLoad: config.get("log.cleaner.io.buffer.load.factor"),
+    ioBufferBytes: config.get("log.cleaner.io.buffer.size"),
+    maxBytesPerSecond: config.get("log.cleaner.io.max.bytes.per.second"),
+  };
+}
+
+const DAY_MS = 24 * 3_600_000;
+
+/** Reports what happens to logs to operators: important events one by one, the others as a summary. */
+export class LogReports {
+  readonly #logger: Logger;
+  /** How many logs are still to be checked. */
+  #unchecked = 0;
+  #recovered = 0;
+  #scannedBytes = 0;
+
+  constructor(logger: Logger) {
+    this.#logger = logger;
+  }
+
+  take(event: LogEvent): void {
+    if (event.kind === "unchecked") return this.#onUnchecked(event.logs, event.bytes);
+    if (event.kind === "clock") return this.#logger[event.byMs < DAY_MS ? "info" : "warn"](event.message);
+    const fields = { log: event.log, reason: event.message };
+    if (event.kind === "offline") return this.#logger.error("a log is offline", fields);
+    if (event.kind === "damaged") return this.#logger.error("a log is damaged", fields);
+    if (event.kind === "repaired") return this.#logger.warn("repaired a log", fields);
+    if (event.kind === "lost") return this.#logger.error("records are lost", fields);
+    if (event.kind === "uncleanable") return this.#logger.warn("a log is not compacted", fields);
+    if (event.kind === "compacted") return this.#logger.debug("compacted a log", fields);
+    if (event.kind === "unflushed") {
+      return this.#logger.warn(
+        "stopped before all logs were flushed; they will be recovered at the next start",
+        fields,
+      );
+    }
+    if (event.kind === "moved") {
+      return this.#logger.warn("moved a log, but failed to delete its old files", fields);
+    }
+    if (event.kind === "rebuilt") return this.#logger.warn("rebuilt a file of a log", fields);
+    this.#recovered++;
+    this.#scannedBytes += event.scannedBytes;
+    if (event.cutBytes === 0) this.#logger.debug("recovered a log", fields);
+    else this.#logger.warn("recovered a log and truncated its end", fields);
+  }
+
+  #onUnchecked(logs: number, bytes: number): void {
+    this.#unchecked = logs;
+    if (logs === 0) return this.onOpened();
+    this.#logger.info("checking logs after an unclean shutdown; each log is available once it is checked", {
+      logs,
+      bytes,
+    });
+  }
+
+  /** Logs a summary of the recovery once all logs are checked; nothing after a clean stop. */
+  onOpened(): void {
+    if (this.#recovered === 0 || this.#unchecked > 0) return;
+    const fields = { logs: this.#recovered, verifiedBytes: this.#scannedBytes };
+    this.#logger.info("recovered logs after an unclean shutdown", fields);
+    this.#recovered = this.#scannedBytes = 0;
+  }
+}

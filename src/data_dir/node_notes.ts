@@ -1,0 +1,79 @@
+/**
+ * State for the next start that Kafka's files do not hold: `sluice.properties` beside the metadata log. Without it, a
+ * node would restart on a port that its peers do not know. And a node that crashed between joining a cluster and
+ * learning its voters would create a new cluster.
+ */
+
+import { encodeUtf8 } from "../core/bytes/bytes.ts";
+import { UsageError } from "../core/errors.ts";
+import { nodeId, type Uuid } from "../core/ids.ts";
+import { parseUuid } from "../core/bytes/uuid.ts";
+import { formatAddress, parsePeerAddress } from "../platform/network/address.ts";
+import type { Disk } from "../platform/disk.ts";
+import type { Address } from "../platform/network/network.ts";
+import type { MetaProperties } from "../quorum/files/meta_properties.ts";
+
+const FILE = "sluice.properties";
+/** The prefix of entries with the path of a log directory, by its id. */
+const LOG_DIR = "log.dir.";
+
+export interface NodeNotes {
+  /** The port that the controller's listener chose on the first start; 0 when it never did. */
+  readonly controllerPort: number;
+  /** The controller addresses of the cluster that this node joined; empty if it created the cluster. */
+  readonly controllers: readonly Address[];
+  /** The ids of the other log directories, by path. If one of them is empty later, its disk is lost. */
+  readonly logDirs?: ReadonlyMap<string, Uuid>;
+  /** The content of `meta.properties`, in case somebody deletes the file. */
+  readonly meta?: MetaProperties;
+}
+
+const NO_NOTES: NodeNotes = { controllerPort: 0, controllers: [] };
+
+/** Reads the notes. Throws {@link UsageError} when the file is invalid. */
+export function readNotes(disk: Disk, directory: string): NodeNotes {
+  const path = `${directory}/${FILE}`;
+  if (!disk.exists(path)) return NO_NOTES;
+  const text = new TextDecoder().decode(disk.readFile(path));
+  const entries = new Map(
+    text.split("\n").filter((line) => /^[\w.-]+=/.test(line)).map((line) => {
+      const at = line.indexOf("=");
+      return [line.slice(0, at), line.slice(at + 1).trim()] as const;
+    }),
+  );
+  const controllerPort = Number(entries.get("controller.port") ?? 0);
+  if (!Number.isInteger(controllerPort) || controllerPort < 0 || controllerPort > 65535) {
+    throw new UsageError(`read ${path}: invalid controller.port "${entries.get("controller.port")}"`);
+  }
+  const controllers = (entries.get("controllers") ?? "").split(",").filter((one) => one !== "");
+  const logDirs = [...entries].flatMap(([name, value]): [string, Uuid][] =>
+    name.startsWith(LOG_DIR) ? [[value, parseUuid(name.slice(LOG_DIR.length))]] : []
+  );
+  const [id, clusterId, directoryId] = ["node.id", "cluster.id", "directory.id"].map((one) =>
+    entries.get(one)
+  );
+  const isWhole = id !== undefined && clusterId !== undefined && directoryId !== undefined;
+  return {
+    controllerPort,
+    controllers: controllers.map((one) => parsePeerAddress(one, `${path}: controllers`)),
+    ...(logDirs.length === 0 ? {} : { logDirs: new Map(logDirs) }),
+    ...(isWhole
+      ? { meta: { nodeId: nodeId(Number(id)), clusterId, directoryId: parseUuid(directoryId) } }
+      : {}),
+  };
+}
+
+/** Writes the notes if they have changed. */
+export async function writeNotes(disk: Disk, directory: string, notes: NodeNotes): Promise<void> {
+  const text = encodeNotes(notes);
+  if (text === encodeNotes(readNotes(disk, directory))) return;
+  await disk.writeFileAtomic(`${directory}/${FILE}`, encodeUtf8(text));
+}
+
+function encodeNotes({ controllerPort, controllers, logDirs = new Map(), meta }: NodeNotes): string {
+  const identity = meta === undefined
+    ? ""
+    : `node.id=${meta.nodeId}\ncluster.id=${meta.clusterId}\ndirectory.id=${meta.directoryId}\n`;
+  return `controller.port=${controllerPort}\ncontrollers=${controllers.map(formatAddress).join()}\n` +
+    [...logDirs].map(([path, id]) => `${LOG_DIR}${id}=${path}\n`).join("") + identity;
+}

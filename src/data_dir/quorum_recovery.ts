@@ -1,0 +1,100 @@
+/**
+ * Makes a controller the only voter of its cluster when the majority is permanently lost. Raft cannot decide that: the
+ * operator declares that the others do not come back. This writes what a leader would have sent to the last survivor: a
+ * new epoch, and a voter set with only this controller.
+ */
+
+import { UsageError } from "../core/errors.ts";
+import { type LeaderEpoch, NO_NODE, type Offset } from "../core/ids.ts";
+import type { Logger } from "../core/logger.ts";
+import { SUPPORTED_KRAFT_VERSIONS, type Voter } from "../raft/types.ts";
+import { keyOf, majorityOf, sameReplica } from "../raft/state/voters.ts";
+import { BatchBuilder } from "../records/batch_builder.ts";
+import { COMMIT_MARK } from "../quorum/files/commit_mark.ts";
+import { encodeControlRecord } from "../quorum/files/control_records.ts";
+import { type MetaProperties, readMetaProperties } from "../quorum/files/meta_properties.ts";
+import { METADATA_LOG } from "../quorum/files/metadata_log.ts";
+import { QuorumStateFile } from "../quorum/files/quorum_state_file.ts";
+import { type Machine, withMetadataLog } from "./stopped_metadata.ts";
+
+/** The state of a controller on one disk. */
+export interface Remains {
+  readonly meta: MetaProperties;
+  /** This controller's entry in the voter set, or the entry that it would have. */
+  readonly own: Voter;
+  /** False for an observer; in a cluster of two nodes only one is a voter. */
+  readonly isVoter: boolean;
+  /** The other voters. */
+  readonly others: readonly Voter[];
+  /**
+   * The end of the metadata log. Among several survivors, the one with the highest epoch, then offset, is the most up
+   * to date.
+   */
+  readonly endOffset: Offset;
+  readonly endEpoch: LeaderEpoch;
+}
+
+/**
+ * Reads the quorum state of a stopped controller. Throws {@link UsageError} if the node is not a controller, or knows
+ * no voters.
+ */
+export async function readRemains(machine: Machine, directory: string, logger: Logger): Promise<Remains> {
+  const meta = readMetaProperties(machine, directory);
+  if (meta === null || !machine.disk.exists(`${directory}/${METADATA_LOG}`)) {
+    throw new UsageError(`"${directory}" has no metadata log: expected the data directory of a controller`);
+  }
+  return await withMetadataLog(machine, { directory, logger }, async (log) => {
+    const { voterSets, logEndOffset, epochStarts, logStartEpoch } = await log.summarize(
+      log.loadNewestSnapshot(),
+    );
+    const voters = voterSets.at(-1)?.voters ?? [];
+    const key = { id: meta.nodeId, directoryId: meta.directoryId };
+    const seat = voters.find((voter) => sameReplica(voter, key));
+    if (voters.length === 0) {
+      throw new UsageError(
+        `node ${meta.nodeId} in "${directory}" has no list of voters; expected a controller`,
+      );
+    }
+    return {
+      meta,
+      // The controller records its own endpoints once it is the leader.
+      own: seat ?? { ...key, endpoints: [], ...SUPPORTED_KRAFT_VERSIONS },
+      isVoter: seat !== undefined,
+      others: voters.filter((voter) => voter !== seat),
+      endOffset: logEndOffset,
+      endEpoch: epochStarts.at(-1)?.epoch ?? logStartEpoch,
+    };
+  });
+}
+
+/** Whether the voters without `lost` are too few to elect a leader. */
+export function isMajorityLost({ isVoter, others }: Remains, lost: readonly number[]): boolean {
+  const left = Number(isVoter) + others.filter(({ id }) => !lost.includes(id)).length;
+  return left < majorityOf(others.length + Number(isVoter));
+}
+
+/** Records that this controller is the only voter from now on. Throws `DiskError`. */
+export async function voteAlone(machine: Machine, directory: string, logger: Logger): Promise<void> {
+  const { own, meta, endEpoch } = await readRemains(machine, directory, logger);
+  const voter = { ...own, directoryId: meta.directoryId };
+  await withMetadataLog(machine, { directory, logger }, async (log) => {
+    // Committed records that are missing from this log are abandoned.
+    machine.disk.remove(`${directory}/${COMMIT_MARK}`);
+    const stateFile = new QuorumStateFile(machine.disk, log.directory);
+    const epoch = Math.max(stateFile.read().leaderEpoch, endEpoch) + 1 as LeaderEpoch;
+    await stateFile.write({ leaderId: NO_NODE, leaderEpoch: epoch, votedKey: null });
+    const batch = new BatchBuilder({ isControl: true, partitionLeaderEpoch: epoch });
+    const timestamp = machine.clock.wallMs();
+    const key = keyOf(voter);
+    for (
+      const record of [
+        { type: "leaderChange", leaderId: voter.id, voters: [key], grantingVoters: [key] },
+        { type: "kraftVersion", kraftVersion: 1 },
+        { type: "voters", voters: [voter] },
+      ] as const
+    ) batch.append({ timestamp, ...encodeControlRecord(record) });
+    if (!log.append(batch.build(), epoch) || !await log.flushedTo(log.endOffset)) {
+      throw new UsageError(`"${directory}" cannot be written: its disk is full, or has failed`);
+    }
+  });
+}

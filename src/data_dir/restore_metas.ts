@@ -1,0 +1,48 @@
+/**
+ * Restores `meta.properties`, which holds the node id and cluster id of a directory. Common advice for Kafka's cluster
+ * id mismatch is to delete this file. With a new identity, the node would match neither its cluster nor its own data.
+ */
+
+import { UsageError } from "../core/errors.ts";
+import type { Logger } from "../core/logger.ts";
+import type { Platform } from "../platform/platform.ts";
+import {
+  encodeMetaProperties,
+  hasMetaProperties,
+  META_PROPERTIES,
+  type MetaProperties,
+  readMetaProperties,
+} from "../quorum/files/meta_properties.ts";
+import { METADATA_LOG } from "../quorum/files/metadata_log.ts";
+import { hasLogs, type NodeDirectories } from "./directories.ts";
+import { readNotes } from "./node_notes.ts";
+
+/** Restores the file in directories that still have data. Throws {@link UsageError} when its content is unknown. */
+export async function restoreMetas(
+  { logs, metadata }: NodeDirectories,
+  platform: Pick<Platform, "disk" | "random">,
+  logger: Logger,
+): Promise<void> {
+  const { disk } = platform;
+  const { meta, logDirs = new Map() } = readNotes(disk, metadata);
+  const restore = async (directory: string, content: MetaProperties) => {
+    const path = `${directory}/${META_PROPERTIES}`;
+    await disk.writeFileAtomic(path, encodeMetaProperties(content));
+    logger.warn("restored a missing meta.properties, which holds the cluster id and node id", { path });
+  };
+  if (!hasMetaProperties(disk, metadata) && disk.exists(`${metadata}/${METADATA_LOG}`)) {
+    if (meta === undefined) {
+      throw new UsageError(
+        `${metadata}/${META_PROPERTIES} is missing, so the owner of the data is unknown: restore it with ` +
+          "version=1 and the previous node.id, cluster.id and directory.id",
+      );
+    }
+    await restore(metadata, meta);
+  }
+  const node = readMetaProperties(platform, metadata);
+  for (const directory of logs) {
+    const directoryId = logDirs.get(directory);
+    if (node === null || directoryId === undefined || hasMetaProperties(disk, directory)) continue;
+    if (hasLogs(disk, directory)) await restore(directory, { ...node, directoryId });
+  }
+}

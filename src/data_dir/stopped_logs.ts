@@ -1,0 +1,28 @@
+/** Opens and appends to the logs of a node that does not run, for commands that write its directories. */
+
+import { BrokerConfig } from "../config/broker_config.ts";
+import { silentLogger } from "../core/logger.ts";
+import type { AppendResult } from "../log/append/append_result.ts";
+import { LogManager } from "../log/log_manager.ts";
+import type { PartitionLog } from "../log/partition_log.ts";
+import { DiskError } from "../platform/disk.ts";
+import type { Platform } from "../platform/platform.ts";
+import { logManagerOptions, LogReports } from "./log_options.ts";
+
+/** Opens the logs in these directories with default configs. Throws `DiskError`. */
+export function openStoppedLogs(platform: Platform, directories: readonly string[]): Promise<LogManager> {
+  const node = { platform, config: BrokerConfig.of({}) };
+  const places = { logs: directories, missing: new Map() };
+  return LogManager.open(logManagerOptions(node, places, new LogReports(silentLogger)));
+}
+
+/**
+ * Advances the high watermark past an append, because there are no other replicas. Throws `DiskError` if the append was
+ * rejected.
+ */
+export function commitAppend(log: PartitionLog, result: AppendResult): void {
+  if (result.error !== null) {
+    throw new DiskError("io", log.directory, `append to ${log.name}: ${result.message}`);
+  }
+  log.highWatermark = log.logEndOffset;
+}

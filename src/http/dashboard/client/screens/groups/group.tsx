@@ -1,0 +1,191 @@
+/** @jsxImportSource preact */
+/** One consumer group: its lag over time, and its members. */
+
+import { useSignal } from "@preact/signals";
+import { compact, count, duration, plural, rate, UNKNOWN } from "../../format.ts";
+import { Chip, Empty, Figures, PageHead, Panel } from "../../parts/basics.tsx";
+import { Chart, SpanChoice } from "../../parts/chart.tsx";
+import { DialogButton } from "../../parts/dialog.tsx";
+import { ColumnTable } from "../../parts/table.tsx";
+import { beat, groups as known, history, latestRate } from "../../state/live.ts";
+import { hrefOf, route } from "../../state/route.ts";
+import { type GroupView, groupViews } from "../../state/view.ts";
+import { DeleteGroup, RedriveGroup, ResetGroup } from "./group_reset.tsx";
+import { GroupStores } from "./group_stores.tsx";
+import { GroupTopology } from "./group_topology.tsx";
+import { GroupState } from "./groups.tsx";
+import { Programs } from "../../manage/programs.tsx";
+
+function ownerOf(group: GroupView, topic: string, partition: number): string {
+  const owners = group.members.filter(({ assigned }) =>
+    assigned.some((one) => one.topic === topic && one.partitions.includes(partition))
+  );
+  return owners.length > 1 ? plural(owners.length, "member") : owners[0]?.clientId ?? UNKNOWN;
+}
+
+function Positions({ group }: { group: GroupView }) {
+  const rows = group.committed
+    .map((place, index) => ({ ...place, end: group.ends[index] ?? null, lag: group.lags[index] ?? null }))
+    .sort((a, b) => a.topic === b.topic ? a.partition - b.partition : a.topic < b.topic ? -1 : 1);
+  if (rows.length === 0) {
+    return (
+      <Empty title="No committed offsets yet">
+        <p class="quiet">The group has not committed anything.</p>
+      </Empty>
+    );
+  }
+  return (
+    <ColumnTable
+      label="Positions"
+      rows={rows}
+      keyOf={({ topic, partition }) => `${topic}/${partition}`}
+      columns={[
+        { head: "Topic", cell: ({ topic }) => <a href={hrefOf(["topics", topic])}>{topic}</a> },
+        { head: "Partition", class: "number", cell: ({ partition }) => partition },
+        { head: "Lag", class: "number", cell: ({ lag }) => count(lag) },
+        {
+          head: "Behind by",
+          class: "number",
+          cell: ({ topic, partition, offset, lag }) => {
+            if (lag === 0) return "";
+            const ageMs = history.ageOf(topic, partition, offset);
+            return ageMs === null ? "longer than seen" : duration(ageMs);
+          },
+        },
+        {
+          head: group.type === "share" ? "Start offset" : "Position",
+          class: "number",
+          cell: ({ offset }) => count(offset),
+        },
+        { head: "End", class: "number", cell: ({ end }) => count(end) },
+        { head: "Member", cell: ({ topic, partition }) => ownerOf(group, topic, partition) },
+      ]}
+    />
+  );
+}
+
+function Members({ group: { members } }: { group: GroupView }) {
+  if (members.length === 0) {
+    return (
+      <Empty title="No members">
+        <p class="quiet">
+          Its positions are kept; the next member goes on from there. They can be moved now.
+        </p>
+      </Empty>
+    );
+  }
+  return (
+    <ColumnTable
+      label="Members"
+      rows={members}
+      keyOf={({ memberId }) => memberId}
+      columns={[
+        { head: "Client", cell: ({ clientId }) => clientId },
+        { head: "Host", cell: ({ host }) => host },
+        {
+          head: "Partitions",
+          cell: ({ assigned }) =>
+            assigned.length === 0
+              ? "none"
+              : assigned.map(({ topic, partitions }) => (
+                <div key={topic}>{topic}: {partitions.join(", ")}</div>
+              )),
+        },
+        { head: "Member id", class: "wrap", cell: ({ memberId }) => <code class="small">{memberId}</code> },
+      ]}
+    />
+  );
+}
+
+function GroupBody({ group }: { group: GroupView }) {
+  const { groupId, lag, members, assignor, coordinator } = group;
+  return (
+    <div class="stack">
+      <Figures
+        items={[
+          { label: "Lag", value: compact(lag), unit: "records" },
+          { label: "Consumes", value: rate(latestRate(`out:${groupId}`)) },
+          { label: "Members", value: members.length },
+          { label: "Assignor", value: assignor === "" ? UNKNOWN : assignor, tone: "words" },
+          { label: "Coordinator", value: `Broker ${coordinator}` },
+        ]}
+      />
+      <Panel title="Lag over all partitions" aside={<SpanChoice />}>
+        <Chart
+          title={`Lag of ${groupId}`}
+          format={(value) => compact(value)}
+          steps="whole"
+          lines={[{ series: `lag:${groupId}`, label: "Lag", colour: "--water-2" }]}
+        />
+      </Panel>
+      <Programs only={groupId} />
+      <GroupStores groupId={groupId} />
+      <GroupTopology group={group} />
+      <Panel title="Positions" flush>
+        <Positions group={group} />
+      </Panel>
+      <Panel title="Members" flush>
+        <Members group={group} />
+      </Panel>
+    </div>
+  );
+}
+
+export function Group() {
+  beat.value;
+  const [, groupId = ""] = route.value.path;
+  const dialog = useSignal<"reset" | "delete" | null>(null);
+  const group = groupViews.value.find((one) => one.groupId === groupId);
+  const crumb = { label: "Groups", href: "#/groups" };
+  if (group === undefined) {
+    return (
+      <>
+        <PageHead title={groupId} crumb={crumb} />
+        <div class="stack">
+          <Panel>
+            <Empty title={known.value === null ? "Loading" : "There is no such group"}>
+              <p class="quiet">
+                It may have been deleted, or its positions have expired. <a href="#/groups">All groups</a>
+              </p>
+            </Empty>
+          </Panel>
+          <Programs only={groupId} />
+        </div>
+      </>
+    );
+  }
+  const close = () => dialog.value = null;
+  const isBusy = group.members.length > 0;
+  const lead = (
+    <span class="row">
+      <GroupState state={group.state} />
+      {group.type === "share" && <Chip tone="plain">Share group</Chip>}
+      {isBusy && <span class="small">Its offsets can be reset when it has no members.</span>}
+    </span>
+  );
+  return (
+    <>
+      <PageHead title={groupId} crumb={crumb} lead={lead}>
+        {group.type === "share" && (
+          <DialogButton label="Redrive dead letters">
+            {(close) => <RedriveGroup group={group} onClose={close} />}
+          </DialogButton>
+        )}
+        <button type="button" class="button changes" disabled={isBusy} onClick={() => dialog.value = "reset"}>
+          Move positions
+        </button>
+        <button
+          type="button"
+          class="button changes danger"
+          disabled={isBusy}
+          onClick={() => dialog.value = "delete"}
+        >
+          Delete
+        </button>
+      </PageHead>
+      {dialog.value === "reset" && <ResetGroup group={group} onClose={close} />}
+      {dialog.value === "delete" && <DeleteGroup group={group} onClose={close} />}
+      <GroupBody group={group} />
+    </>
+  );
+}

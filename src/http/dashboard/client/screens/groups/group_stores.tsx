@@ -1,0 +1,59 @@
+/** @jsxImportSource preact */
+/** The stores of a program of streams, as their changelogs show them; nothing for other groups. */
+
+import { bytes, rate } from "../../format.ts";
+import { Panel } from "../../parts/basics.tsx";
+import { ColumnTable } from "../../parts/table.tsx";
+import { latestRate } from "../../state/live.ts";
+import { hrefOf } from "../../state/route.ts";
+import { groupViews, type TopicView, topicViews } from "../../state/view.ts";
+
+/** How a program names the changelog of a store, after its application id. Kafka Streams does the same. */
+const CHANGELOG = /^-(.+)-changelog$/;
+
+interface StoreView {
+  readonly name: string;
+  readonly changelog: TopicView;
+}
+
+/** An id may begin with that of another application: then the longer one is meant. */
+function storesOf(
+  groupId: string,
+  topics: readonly TopicView[],
+  groupIds: readonly string[],
+): StoreView[] {
+  const longer = groupIds.filter((other) => other.startsWith(`${groupId}-`));
+  return topics.flatMap((changelog) => {
+    if (!changelog.name.startsWith(groupId)) return [];
+    if (longer.some((other) => changelog.name.startsWith(`${other}-`))) return [];
+    const name = CHANGELOG.exec(changelog.name.slice(groupId.length))?.[1];
+    return name === undefined ? [] : { name, changelog };
+  });
+}
+
+export function GroupStores({ groupId }: { groupId: string }) {
+  const stores = storesOf(groupId, topicViews.value, groupViews.value.map((group) => group.groupId));
+  if (stores.length === 0) return null;
+  return (
+    <Panel title="Stores" flush>
+      <ColumnTable
+        label="Stores"
+        rows={stores}
+        keyOf={({ name }) => name}
+        columns={[
+          {
+            head: "Store",
+            cell: ({ name, changelog }) => <a href={hrefOf(["topics", changelog.name])}>{name}</a>,
+          },
+          {
+            head: "Changes",
+            class: "number",
+            cell: ({ changelog }) => rate(latestRate(`in:${changelog.name}`)),
+          },
+          { head: "Changelog", class: "number", cell: ({ changelog }) => bytes(changelog.sizeBytes) },
+          { head: "Partitions", class: "number", cell: ({ changelog }) => changelog.partitions.length },
+        ]}
+      />
+    </Panel>
+  );
+}

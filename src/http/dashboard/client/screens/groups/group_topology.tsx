@@ -1,0 +1,22 @@
+/** @jsxImportSource preact */
+/** How a program of streams is built, as its instances say; nothing for other groups. */
+
+import { path } from "../../api.ts";
+import { Panel } from "../../parts/basics.tsx";
+import { useAnswer } from "../../state/answer.ts";
+import type { GroupView } from "../../state/view.ts";
+
+/** What the names of assignors begin with that know the topology. */
+const ASSIGNORS = "sluice-stream-";
+
+export function GroupTopology({ group: { groupId, assignor } }: { group: GroupView }) {
+  // While the group rebalances it has no assignor, and its program stays the same.
+  const address = assignor.startsWith(ASSIGNORS) ? path("consumer-groups", groupId) : null;
+  const topology = useAnswer<{ readonly topology?: string | null }>(address).answer?.topology;
+  if (!topology) return null;
+  return (
+    <Panel title="Topology">
+      <pre>{topology}</pre>
+    </Panel>
+  );
+}

@@ -1,0 +1,89 @@
+/** @jsxImportSource preact */
+/** All consumer groups. */
+
+import { MAX_GROUPS } from "../../../picture.ts";
+import { count, plural, rate } from "../../format.ts";
+import { Chip, Empty, PageHead, Panel, type Tone } from "../../parts/basics.tsx";
+import { TextField } from "../../parts/fields.tsx";
+import { type SortableColumn, SortedTable } from "../../parts/table.tsx";
+import { Programs } from "../../manage/programs.tsx";
+import { beat, groups as known, latestRate } from "../../state/live.ts";
+import { hrefOf, useAddress } from "../../state/route.ts";
+import { type GroupView, groupViews } from "../../state/view.ts";
+
+const tones: Readonly<Record<string, Tone>> = { Stable: "good", Empty: "plain", Dead: "bad" };
+
+export function GroupState({ state }: { state: string }) {
+  return <Chip tone={tones[state] ?? "warn"}>{state.replace(/(?<=[a-z])(?=[A-Z])/g, " ")}</Chip>;
+}
+
+const columns: readonly SortableColumn<GroupView>[] = [
+  {
+    id: "name",
+    head: "Group",
+    value: ({ groupId }) => groupId,
+    cell: ({ groupId }) => <a href={hrefOf(["groups", groupId])}>{groupId}</a>,
+  },
+  { id: "lag", head: "Lag", class: "number", value: ({ lag }) => lag, cell: ({ lag }) => count(lag) },
+  { id: "state", head: "State", value: ({ state }) => state, cell: GroupState },
+  { id: "type", head: "Type", value: ({ type }) => type },
+  { id: "members", head: "Members", class: "number", value: ({ members }) => members.length },
+  { id: "topics", head: "Topics", class: "number", value: ({ topics }) => topics.length },
+  {
+    id: "out",
+    head: "Consumes",
+    class: "number",
+    value: ({ groupId }) => latestRate(`out:${groupId}`),
+    cell: ({ groupId }) => rate(latestRate(`out:${groupId}`)),
+  },
+  { id: "coordinator", head: "Coordinator", class: "number", value: ({ coordinator }) => coordinator },
+];
+
+export function Groups() {
+  beat.value;
+  const filter = useAddress("find");
+  const all = groupViews.value;
+  const shown = all.filter(({ groupId }) => groupId.toLowerCase().includes(filter.value.toLowerCase()));
+  return (
+    <>
+      <PageHead
+        title="Groups"
+        lead={`${plural(all.length, "group")}. Lag is how many records a group still has to read.`}
+      />
+      <div class="stack">
+        {all.length > 0 && (
+          <TextField label="Find" type="search" value={filter} placeholder="part of a name" />
+        )}
+        <Panel flush>
+          {all.length === 0
+            ? (
+              <Empty title={known.value === null ? "Loading" : "No groups yet"}>
+                <p>
+                  Consumers of one group share the partitions of a topic. This one would begin with the first
+                  record:
+                </p>
+                <pre>sluice consume greetings --group my-group --from start</pre>
+              </Empty>
+            )
+            : shown.length === 0
+            ? <Empty title="No group matches" />
+            : (
+              <SortedTable
+                label="Groups"
+                rows={shown}
+                keyOf={({ groupId }) => groupId}
+                columns={columns}
+                order="-lag"
+              />
+            )}
+        </Panel>
+        {all.length === MAX_GROUPS && (
+          <p class="quiet">
+            Only the first {count(MAX_GROUPS)} groups are shown; <code>sluice group list</code> shows all.
+          </p>
+        )}
+        <Programs />
+      </div>
+    </>
+  );
+}

@@ -1,0 +1,71 @@
+/** @jsxImportSource preact */
+/** The partitions of one topic with their replicas and offsets. */
+
+import { bytes, count, rate } from "../../format.ts";
+import { Note } from "../../parts/basics.tsx";
+import { Gate, roleOf, roles } from "../../parts/gate.tsx";
+import { type Column, ColumnTable } from "../../parts/table.tsx";
+import { latestRate } from "../../state/live.ts";
+import { hrefOf } from "../../state/route.ts";
+import type { PartitionView, TopicView } from "../../state/view.ts";
+
+export function Replicas({ partition }: { partition: PartitionView }) {
+  return (
+    <span class="gates">
+      {partition.replicas.map((id) => (
+        <Gate key={id} partition={partition} broker={id}>
+          {id}
+          <span class="hidden">{roles[roleOf(partition, id)]}</span>
+        </Gate>
+      ))}
+    </span>
+  );
+}
+
+/** Why remote storage does not do what it should, once for each cause. */
+export function RemoteFailures({ topic: { partitions } }: { topic: TopicView }) {
+  const failures = new Set(partitions.map(({ remote }) => remote?.failure ?? "").filter((one) => one !== ""));
+  return (
+    <>
+      {[...failures].map((failure) => (
+        <Note key={failure} tone="bad">
+          Remote storage fails, and the disk keeps what is not copied: {failure}
+        </Note>
+      ))}
+    </>
+  );
+}
+
+const columns: readonly Column<PartitionView>[] = [
+  {
+    head: "Partition",
+    cell: ({ topic, index }) => (
+      <a href={hrefOf(["topics", topic, "records"], { partition: String(index) })}>{index}</a>
+    ),
+  },
+  { head: "Leader", cell: ({ leader }) => leader < 0 ? "none" : `Broker ${leader}` },
+  { head: "Replicas", cell: (partition) => <Replicas partition={partition} /> },
+  { head: "Epoch", class: "number", cell: ({ leaderEpoch }) => leaderEpoch },
+  { head: "First offset", class: "number", cell: ({ start }) => count(start) },
+  { head: "High watermark", class: "number", cell: ({ end }) => count(end) },
+  { head: "In", class: "number", cell: ({ topic, index }) => rate(latestRate(`in:${topic}/${index}`)) },
+];
+const sizeOf = ({ sizeBytes }: PartitionView) => bytes(sizeBytes);
+const tieredColumns: readonly Column<PartitionView>[] = [
+  { head: "On disk", class: "number", cell: sizeOf },
+  { head: "In remote storage", class: "number", cell: ({ remote }) => bytes(remote?.sizeBytes) },
+  { head: "Not copied yet", class: "number", cell: ({ remote }) => bytes(remote?.copyLagBytes) },
+];
+
+export function PartitionTable({ topic: { name, partitions } }: { topic: TopicView }) {
+  const isTiered = partitions.some(({ remote }) => remote !== null);
+  const sizes = isTiered ? tieredColumns : [{ head: "Size", class: "number", cell: sizeOf }];
+  return (
+    <ColumnTable
+      label={`Partitions of ${name}`}
+      rows={partitions}
+      keyOf={({ index }) => index}
+      columns={[...columns, ...sizes]}
+    />
+  );
+}

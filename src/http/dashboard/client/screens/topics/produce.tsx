@@ -1,0 +1,124 @@
+/** @jsxImportSource preact */
+/** The form that sends one record after the other. */
+
+import { type Signal, useSignal } from "@preact/signals";
+import { messageOf } from "../../../../../core/errors.ts";
+import { parseExact } from "../../../../../core/text/exact_json.ts";
+import { path, request } from "../../api.ts";
+import { FormDialog } from "../../parts/dialog.tsx";
+import { Note } from "../../parts/basics.tsx";
+import { Check, Choice, TextArea, TextField } from "../../parts/fields.tsx";
+import type { Header } from "../../records/stored_record.ts";
+import { hasRegistry } from "../../state/live.ts";
+import { useAnswer } from "../../state/answer.ts";
+import type { TopicView } from "../../state/view.ts";
+
+interface Stored {
+  readonly partition: number;
+  readonly offset: number | null;
+}
+
+/** Names and values, as many as one likes; a name may be there several times. */
+export function HeaderFields({ headers }: { headers: Signal<readonly Header[]> }) {
+  const change = (at: number, part: "key" | "value", text: string) =>
+    headers.value = headers.value.map((one, index) => {
+      const field = part === "value" && one.valueBase64 !== undefined ? "valueBase64" : part;
+      return index === at ? { ...one, [field]: text } : one;
+    });
+  return (
+    <fieldset class="field">
+      <legend class="label">Headers</legend>
+      {headers.value.map(({ key, value, valueBase64 }, index) => (
+        <div key={index} class="header-row">
+          {(["key", "value"] as const).map((part) => (
+            <input
+              key={part}
+              class="input mono"
+              autocomplete="off"
+              spellcheck={false}
+              aria-label={`${part === "key" ? "Name" : "Value"} of header ${index + 1}`}
+              placeholder={part === "key" ? "name" : "value"}
+              value={part === "key" ? key : value ?? valueBase64 ?? ""}
+              title={part === "value" && valueBase64 !== undefined ? "Base64" : undefined}
+              onInput={(event) => change(index, part, event.currentTarget.value)}
+            />
+          ))}
+          <button
+            type="button"
+            class="button compact"
+            aria-label={`Remove header ${index + 1}`}
+            onClick={() => headers.value = headers.value.filter((_, other) => other !== index)}
+          >
+            ✕
+          </button>
+        </div>
+      ))}
+      <div>
+        <button
+          type="button"
+          class="button compact"
+          onClick={() => headers.value = [...headers.value, { key: "", value: "" }]}
+        >
+          Add a header
+        </button>
+      </div>
+    </fieldset>
+  );
+}
+
+/** The value for a schema. Throws when it is not JSON. */
+export function jsonOf(text: string): unknown {
+  try {
+    return parseExact(text);
+  } catch (error) {
+    throw new Error(`The value is not JSON: ${messageOf(error)}`);
+  }
+}
+
+export function ProduceDialog({ topic, onClose }: { topic: TopicView; onClose: () => void }) {
+  const subject = `${topic.name}-value`;
+  // If this fails, values are sent as typed.
+  const { answer: subjects } = useAnswer<readonly string[]>(
+    hasRegistry.value ? `/subjects?${new URLSearchParams({ subjectPrefix: subject })}` : null,
+  );
+  const hasSchema = subjects?.includes(subject) === true;
+  const usesSchema = useSignal(true);
+  const key = useSignal("");
+  const value = useSignal("");
+  const partition = useSignal("");
+  const headers = useSignal<readonly Header[]>([]);
+  const stored = useSignal<Stored | null>(null);
+  const send = async () => {
+    stored.value = await request<Stored>("POST", `${path("topics", topic.name)}/produce`, {
+      ...(key.value === "" ? {} : { key: key.value }),
+      ...(hasSchema && usesSchema.value
+        ? { value: jsonOf(value.value), valueSchema: { subject } }
+        : { value: value.value }),
+      headers: headers.value.filter((one) => one.key !== "" || one.value !== ""),
+      ...(partition.value === "" ? {} : { partition: Number(partition.value) }),
+    });
+    value.value = "";
+    return "stay" as const;
+  };
+  return (
+    <FormDialog title={`Send a record to ${topic.name}`} action="Send" onSubmit={send} onClose={onClose}>
+      <TextField label="Key" value={key} hint="Decides the partition; optional" />
+      <TextArea label="Value" value={value} placeholder='{"id": 7, "state": "paid"}' />
+      {hasSchema && <Check label={`Write the value with the schema ${subject}`} value={usesSchema} />}
+      <HeaderFields headers={headers} />
+      <Choice
+        label="Partition"
+        value={partition}
+        options={[
+          ["", "by the key"],
+          ...topic.partitions.map(({ index }) => [String(index), String(index)] as const),
+        ]}
+      />
+      {stored.value !== null && (
+        <Note tone="good">
+          Stored in partition {stored.value.partition} at offset {stored.value.offset ?? "?"}.
+        </Note>
+      )}
+    </FormDialog>
+  );
+}

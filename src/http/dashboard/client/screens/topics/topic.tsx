@@ -1,0 +1,146 @@
+/** @jsxImportSource preact */
+/** One topic: its partitions, records and configs. */
+
+import { useSignal } from "@preact/signals";
+import { path } from "../../api.ts";
+import { bytes, compact, count, rate } from "../../format.ts";
+import { Empty, Figures, PageHead, Panel, Tabs } from "../../parts/basics.tsx";
+import { CloneDialog, TopicClients, TrimDialog } from "../../manage/topic_clients.tsx";
+import { Chart, SpanChoice } from "../../parts/chart.tsx";
+import { DeleteDialog, DialogButton } from "../../parts/dialog.tsx";
+import { beat, latestRate, layout } from "../../state/live.ts";
+import { hrefOf, route, visits } from "../../state/route.ts";
+import { groupViews, type TopicView, topicViews } from "../../state/view.ts";
+import { OpenTransactions } from "../open_transactions.tsx";
+import { PartitionTable, RemoteFailures } from "./partition_table.tsx";
+import { ProduceDialog } from "./produce.tsx";
+import { Records } from "../../records/records.tsx";
+import { TopicConfigs } from "../../manage/configs.tsx";
+import { TopicHealth } from "./topics.tsx";
+
+const tabs = [["", "Partitions"], ["records", "Records"], ["clients", "Clients"], [
+  "configs",
+  "Configs",
+]] as const;
+
+function Partitions({ topic }: { topic: TopicView }) {
+  const readers = groupViews.value.filter(({ topics }) => topics.includes(topic.name));
+  return (
+    <div class="stack">
+      <Panel title="Records a second" aside={<SpanChoice />}>
+        <Chart
+          title={`Records a second of ${topic.name}`}
+          format={(value) => rate(value)}
+          height={130}
+          lines={[
+            { series: `in:${topic.name}`, label: "Produced", colour: "--water" },
+            ...readers.slice(0, 3).map(({ groupId }, index) => ({
+              series: `out:${topic.name}>${groupId}`,
+              label: groupId,
+              colour: ["--water-2", "--gold", "--good"][index]!,
+            })),
+          ]}
+        />
+      </Panel>
+      <RemoteFailures topic={topic} />
+      <Panel title="Partitions" flush>
+        <PartitionTable topic={topic} />
+      </Panel>
+    </div>
+  );
+}
+
+function DeleteTopic(
+  { topic: { name, records, sizeBytes }, onClose }: { topic: TopicView; onClose: () => void },
+) {
+  return (
+    <DeleteDialog
+      title="Delete this topic"
+      name={name}
+      address={path("topics", name)}
+      list="topics"
+      onClose={onClose}
+    >
+      All {count(records)}{" "}
+      records ({bytes(sizeBytes)}) go away on every broker, and nothing brings them back. Producers that go on
+      may create the topic anew, empty.
+    </DeleteDialog>
+  );
+}
+
+export function Topic() {
+  beat.value;
+  const [, name = "", tab = ""] = route.value.path;
+  const dialog = useSignal<"produce" | "delete" | null>(null);
+  const topic = topicViews.value.find((one) => one.name === name);
+  const crumb = { label: "Topics", href: "#/topics" };
+  if (topic === undefined) {
+    return (
+      <>
+        <PageHead title={name} crumb={crumb} />
+        <Panel>
+          <Empty title={layout.value === null ? "Loading" : "There is no such topic"}>
+            <p class="quiet">It may have been deleted, or its creation is still under way.</p>
+          </Empty>
+        </Panel>
+      </>
+    );
+  }
+  const close = () => dialog.value = null;
+  return (
+    <>
+      <PageHead title={name} crumb={crumb} lead={<TopicHealth topic={topic} />}>
+        <button type="button" class="button changes" onClick={() => dialog.value = "produce"}>
+          Send a record
+        </button>
+        {!topic.isInternal && (
+          <>
+            <DialogButton label="Clone">
+              {(close) => <CloneDialog topic={name} onClose={close} />}
+            </DialogButton>
+            <DialogButton label="Trim">
+              {(close) => <TrimDialog topic={name} partitions={topic.partitions.length} onClose={close} />}
+            </DialogButton>
+          </>
+        )}
+        {!topic.isInternal && (
+          <button
+            type="button"
+            class="button changes danger"
+            onClick={() => dialog.value = "delete"}
+          >
+            Delete
+          </button>
+        )}
+      </PageHead>
+      {dialog.value === "produce" && <ProduceDialog topic={topic} onClose={close} />}
+      {dialog.value === "delete" && <DeleteTopic topic={topic} onClose={close} />}
+      <Tabs
+        label="Views of the topic"
+        items={tabs.map(([id, label]) => ({
+          label,
+          href: hrefOf(["topics", name, ...(id === "" ? [] : [id])]),
+          on: tab === id,
+        }))}
+      />
+      {tab === "" && (
+        <div class="stack">
+          <Figures
+            items={[
+              { label: "Records", value: compact(topic.records) },
+              { label: "Size, one copy", value: bytes(topic.sizeBytes) },
+              { label: "Partitions", value: topic.partitions.length },
+              { label: "Replicas", value: topic.replication },
+              { label: "In", value: rate(latestRate(`in:${name}`)) },
+            ]}
+          />
+          <OpenTransactions topic={name} />
+          <Partitions topic={topic} />
+        </div>
+      )}
+      {tab === "records" && <Records key={`${name}/${visits.value}`} topic={topic} />}
+      {tab === "clients" && <TopicClients topic={name} />}
+      {tab === "configs" && <TopicConfigs key={name} topic={topic} />}
+    </>
+  );
+}

@@ -1,0 +1,128 @@
+/** @jsxImportSource preact */
+/** All topics. */
+
+import { useSignal } from "@preact/signals";
+import { Chip, Empty, PageHead, Panel } from "../../parts/basics.tsx";
+import { Check, TextField } from "../../parts/fields.tsx";
+import { type SortableColumn, SortedTable } from "../../parts/table.tsx";
+import { bytes, compact, count, plural, rate } from "../../format.ts";
+import { beat, latestRate, layout } from "../../state/live.ts";
+import { hrefOf, useAddress, useAddressFlag } from "../../state/route.ts";
+import { type TopicView, topicViews, withInternal } from "../../state/view.ts";
+import { CreateTopic } from "./topic_create.tsx";
+import { FirstRecord } from "../first_record.tsx";
+
+/** Rows that are drawn at most; the filter finds the others. */
+const MAX_ROWS = 300;
+
+const columns: readonly SortableColumn<TopicView>[] = [
+  {
+    id: "name",
+    head: "Topic",
+    value: ({ name }) => name,
+    cell: ({ name }) => <a href={hrefOf(["topics", name])}>{name}</a>,
+  },
+  { id: "partitions", head: "Partitions", class: "number", value: ({ partitions }) => partitions.length },
+  { id: "replication", head: "Replicas", class: "number", value: ({ replication }) => replication },
+  {
+    id: "records",
+    head: "Records",
+    class: "number",
+    value: ({ records }) => records,
+    cell: ({ records }) => compact(records),
+  },
+  {
+    id: "size",
+    head: "Size",
+    class: "number",
+    value: ({ sizeBytes }) => sizeBytes,
+    cell: ({ sizeBytes }) => bytes(sizeBytes),
+  },
+  {
+    id: "in",
+    head: "In",
+    class: "number",
+    value: ({ name }) => latestRate(`in:${name}`),
+    cell: ({ name }) => rate(latestRate(`in:${name}`)),
+  },
+  {
+    id: "health",
+    head: "Health",
+    value: ({ partitions }) => partitions.filter(({ health }) => health === "well").length,
+    cell: (topic) => <TopicHealth topic={topic} />,
+  },
+];
+
+/** The health of a topic's partitions in one word. */
+export function TopicHealth({ topic: { partitions } }: { topic: TopicView }) {
+  const number = (health: string) => partitions.filter((one) => one.health === health).length;
+  const offline = number("offline");
+  if (offline > 0) return <Chip tone="bad">{plural(offline, "partition")} offline</Chip>;
+  const few = number("under-min-isr");
+  if (few > 0) return <Chip tone="bad">{few} below min.insync</Chip>;
+  const under = number("under-replicated");
+  if (under > 0) return <Chip tone="warn">{under} under-replicated</Chip>;
+  return <Chip tone="good">In sync</Chip>;
+}
+
+export function Topics() {
+  beat.value;
+  const filter = useAddress("find");
+  const internal = useAddressFlag("internal");
+  const creating = useSignal(false);
+  const all = topicViews.value;
+  const shown = all.filter(({ name, isInternal }) =>
+    (internal.value || !isInternal) && name.toLowerCase().includes(filter.value.toLowerCase())
+  );
+  const isEmpty = layout.value !== null && all.every(({ isInternal }) => isInternal) && !internal.value;
+  return (
+    <>
+      <PageHead title="Topics" lead={`${withInternal("topic", all)}.`}>
+        <button type="button" class="button changes main-action" onClick={() => creating.value = true}>
+          Create a topic
+        </button>
+      </PageHead>
+      {creating.value && <CreateTopic onClose={() => creating.value = false} />}
+      <div class="stack">
+        <div class="row end">
+          <TextField label="Find" type="search" value={filter} placeholder="part of a name" class="grow" />
+          <Check label="Internal topics" value={internal} />
+        </div>
+        {isEmpty ? <FirstRecord /> : (
+          <Panel flush>
+            {shown.length === 0
+              ? (
+                <Empty title="No topic matches">
+                  {!internal.value && (
+                    <p class="quiet">Internal topics are searched when "Internal topics" is ticked.</p>
+                  )}
+                </Empty>
+              )
+              : (
+                <SortedTable
+                  label="Topics"
+                  rows={shown}
+                  keyOf={({ name }) => name}
+                  columns={columns}
+                  order="name"
+                  most={MAX_ROWS}
+                />
+              )}
+          </Panel>
+        )}
+        {layout.value?.omittedTopics !== undefined && (
+          <p class="quiet">
+            The cluster has too many partitions for this page: {plural(layout.value.omittedTopics, "topic")}
+            {" "}
+            left out. <code>sluice topic list</code> shows all.
+          </p>
+        )}
+        {shown.length > MAX_ROWS && (
+          <p class="quiet">
+            The first {MAX_ROWS} of {count(shown.length)} are shown; find the others by name.
+          </p>
+        )}
+      </div>
+    </>
+  );
+}

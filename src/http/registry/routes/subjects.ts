@@ -1,0 +1,188 @@
+/** Subjects and their versions. */
+
+import { deleteSubject, deleteVersion } from "../../../registry/changes/delete.ts";
+import { editVersion } from "../../../registry/changes/edit_version.ts";
+import { refusals } from "../../../registry/errors.ts";
+import { guidOf } from "../../../registry/guid.ts";
+import type { StoredSchema } from "../../../registry/records.ts";
+import { register } from "../../../registry/changes/register.ts";
+import { lookUp } from "../../../registry/changes/sent.ts";
+import type { Deleted, RegistryState } from "../../../registry/state.ts";
+import { DEFAULT_CONTEXT, parseSubject, subjectText } from "../../../registry/subjects.ts";
+import {
+  fieldsIn,
+  flag,
+  newSubjectIn,
+  type RegistryRequest,
+  schemaIn,
+  subjectIn,
+  versionIn,
+  whole,
+} from "../request.ts";
+import { entityTagsIn, metadataIn, ruleSetIn } from "../contract.ts";
+import { numberIn, textsIn } from "../fields.ts";
+import { demandChange, demandSight, maySee } from "../rights.ts";
+import { registeredJson, textOf, versionInFormat, versionJson } from "../schema_json.ts";
+
+/** The prefix for all contexts. */
+export const ANY_CONTEXT = ":*:";
+
+/** Whether a request includes deleted versions. */
+export function deletedIn(request: RegistryRequest): Deleted {
+  return flag(request, "deletedOnly") ? "only" : flag(request, "deleted") ? "with" : "without";
+}
+
+/** The requested page of a list. */
+export function pageOf<T>(request: RegistryRequest, all: readonly T[]): readonly T[] {
+  const offset = Math.max(0, whole(request, "offset", 0));
+  const limit = whole(request, "limit", -1);
+  return all.slice(offset, limit > 0 ? offset + limit : undefined);
+}
+
+/**
+ * Those of `subjects` that match the request's prefix and that the sender may see. A prefix without a context means the
+ * default context; `otherwise` is the prefix when the request has none.
+ */
+export function matchingSubjects(
+  { query, sender }: RegistryRequest,
+  subjects: readonly string[],
+  otherwise: string,
+): string[] {
+  const prefix = query.get("subjectPrefix") ?? otherwise;
+  const isAnywhere = prefix.startsWith(ANY_CONTEXT);
+  const wanted = parseSubject(isAnywhere ? prefix.slice(ANY_CONTEXT.length) : prefix);
+  return subjects.filter((one) => {
+    const { context, name } = parseSubject(one);
+    return (isAnywhere || context === wanted.context) && name.startsWith(wanted.name) && maySee(sender, one);
+  });
+}
+
+/** A subject without a context is looked for in the others, too, when the default one does not have it. */
+function everywhere({ contexts }: RegistryState, subject: string): string[] {
+  const { context, name } = parseSubject(subject);
+  return context === DEFAULT_CONTEXT ? contexts.map((one) => subjectText({ context: one, name })) : [subject];
+}
+
+export async function listSubjects(request: RegistryRequest): Promise<readonly string[]> {
+  const { state } = await request.registry.newest();
+  return pageOf(request, matchingSubjects(request, state.subjects(deletedIn(request)), ANY_CONTEXT));
+}
+
+export async function listVersions(request: RegistryRequest): Promise<readonly number[]> {
+  const subject = subjectIn(request);
+  demandSight(request.sender, subject);
+  const deleted = deletedIn(request);
+  const { state } = await request.registry.newest();
+  if (!state.has(subject, deleted === "without" ? "without" : "with")) throw refusals.noSubject(subject);
+  return pageOf(request, state.versions(subject, deleted).map(({ version }) => version));
+}
+
+/** The version that a path names. Throws `RegistryError` when it is not there. */
+async function requestedVersion(
+  request: RegistryRequest,
+  deleted: "with" | "without" = flag(request, "deleted") ? "with" : "without",
+): Promise<StoredSchema> {
+  const subject = subjectIn(request);
+  demandSight(request.sender, subject);
+  const version = versionIn(request);
+  const { state } = await request.registry.newest();
+  for (const place of everywhere(state, subject)) {
+    const found = state.version(place, version, deleted);
+    if (found !== undefined) return found;
+  }
+  throw refusals.noVersionOf(subject, version, state.has(subject, deleted));
+}
+
+export async function getVersion(request: RegistryRequest): Promise<object> {
+  return await versionInFormat(await requestedVersion(request), request);
+}
+
+export async function getVersionText(request: RegistryRequest): Promise<Response> {
+  return new Response(await textOf(await requestedVersion(request), request));
+}
+
+export async function listReferrers(request: RegistryRequest): Promise<readonly number[]> {
+  const { subject, version } = await requestedVersion(request, "with");
+  const referrers = request.registry.known.state.referrers(subject, version).filter((one) =>
+    maySee(request.sender, one.subject)
+  );
+  return pageOf(request, [...new Set(referrers.map(({ id }) => id))].sort((a, b) => a - b));
+}
+
+export async function registerSchema(request: RegistryRequest): Promise<object> {
+  const subject = newSubjectIn(request);
+  demandChange(request.sender, subject);
+  const sent = schemaIn(request, subject);
+  const { version, isCompleted } = await request.registry.change((basis) => register(sent, basis));
+  if (isCompleted) return registeredJson(version, request);
+  // Without a text here, serialisers go on with the one that they have sent, which may be in another format.
+  return request.isTolerant
+    ? { id: version.id, version: version.version, guid: guidOf(version) }
+    : { id: version.id };
+}
+
+/** Makes a new version from an existing one, with other tags, metadata or rules. */
+export async function tagVersion(request: RegistryRequest): Promise<object> {
+  const subject = newSubjectIn(request);
+  demandChange(request.sender, subject);
+  const version = versionIn(request);
+  const body = fieldsIn(request);
+  const edit = {
+    version: numberIn(body, "newVersion"),
+    tagging: {
+      toAdd: entityTagsIn(body, "tagsToAdd"),
+      toRemove: entityTagsIn(body, "tagsToRemove"),
+      areInherited: false,
+    },
+    metadata: metadataIn(body, "metadata"),
+    ruleSet: ruleSetIn(body, "ruleSet"),
+    rulesToMerge: ruleSetIn(body, "rulesToMerge"),
+    rulesToRemove: textsIn(body, "rulesToRemove") ?? [],
+  };
+  const made = await request.registry.change((basis) => editVersion(subject, version, edit, basis));
+  return versionJson(made, request);
+}
+
+export async function lookUpSchema(request: RegistryRequest): Promise<object> {
+  const subject = subjectIn(request);
+  demandSight(request.sender, subject);
+  const deleted = flag(request, "deleted") ? "with" : "without";
+  const sent = schemaIn(request, subject);
+  const basis = await request.registry.newest();
+  for (const place of everywhere(basis.state, subject)) {
+    if (!basis.state.has(place, deleted)) continue;
+    const found = await lookUp({ ...sent, subject: place }, basis, deleted);
+    if (found !== undefined) return await versionInFormat(found, request);
+  }
+  throw basis.state.has(subject, deleted) ? refusals.noSchema() : refusals.noSubject(subject);
+}
+
+export async function getByMetadata(request: RegistryRequest): Promise<object> {
+  const subject = subjectIn(request);
+  demandSight(request.sender, subject);
+  const keys = request.query.getAll("key");
+  const values = request.query.getAll("value");
+  const { state } = await request.registry.newest();
+  const versions = state.versions(subject, flag(request, "deleted") ? "with" : "without");
+  const found = versions.findLast(({ metadata }) => {
+    const { properties } = metadata ?? {};
+    return properties !== undefined && keys.every((key, index) => properties[key] === values[index]);
+  });
+  if (found !== undefined) return await versionInFormat(found, request);
+  throw versions.length === 0 ? refusals.noSubject(subject) : refusals.noSchema();
+}
+
+export async function removeSubject(request: RegistryRequest): Promise<number[]> {
+  const subject = subjectIn(request);
+  demandChange(request.sender, subject);
+  const isPermanent = flag(request, "permanent");
+  return await request.registry.change((basis) => deleteSubject(subject, basis, isPermanent));
+}
+
+export async function removeVersion(request: RegistryRequest): Promise<number> {
+  const subject = subjectIn(request);
+  demandChange(request.sender, subject);
+  const version = versionIn(request);
+  const isPermanent = flag(request, "permanent");
+  return await request.registry.change((basis) => deleteVersion(subject, version, basis, isPermanent));
+}

@@ -1,0 +1,225 @@
+/** Reads the bodies of requests: no more than is allowed, no longer than it should take. */
+
+import { messageOf } from "../../../core/errors.ts";
+import { textOfFile } from "../../../core/text/text_file.ts";
+import type { Clock, Timer, Timers } from "../../../platform/platform.ts";
+import { parseExact } from "../../../core/text/exact_json.ts";
+import { jsonSteps } from "../../../core/text/json_steps.ts";
+import { type Loop, runSteps } from "../../../core/work/runner.ts";
+import { encodingsOf, unpacked } from "./content_encoding.ts";
+import { FREE_BYTES, type HttpLoad } from "../../load.ts";
+import { Problem } from "../problem.ts";
+
+/** How long a sender may take for a body, in milliseconds. */
+const SLOWEST_MS = 10_000;
+/** From when on a sender has to go when others need its place, in milliseconds. */
+const SLOW_MS = 1_000;
+/** How often it is looked for senders that take longer, in milliseconds. */
+const CHECK_INTERVAL_MS = 1_000;
+
+/** Texts up to this length are parsed at once, as most bodies are: about a millisecond's work. */
+const SHORT_LENGTH = 65_536;
+
+/** The media type of a request without its parameters, in small letters. */
+export function contentTypeOf(request: Request): string {
+  const type = request.headers.get("content-type");
+  if (type === null) return "";
+  const end = type.indexOf(";");
+  return (end < 0 ? type : type.slice(0, end)).trim().toLowerCase();
+}
+
+/** The dependencies of the reader. */
+export interface BodyReaderParts {
+  readonly clock: Clock;
+  readonly timers: Timers;
+  readonly load: HttpLoad;
+}
+
+interface Waiting {
+  readonly sinceMs: number;
+  readonly reject: (problem: Problem) => void;
+}
+
+/**
+ * Reads bodies as text. One timer looks after all senders that are slow, because a timer for each would cost more than
+ * most bodies.
+ */
+export class BodyReader {
+  readonly #parts: BodyReaderParts;
+  /** The longest waiting first. */
+  readonly #waiting = new Set<Waiting>();
+  #timer: Timer | null = null;
+
+  constructor(parts: BodyReaderParts) {
+    this.#parts = parts;
+  }
+
+  /**
+   * The body of a request. Throws a {@link Problem}: 413 when it is too large, 415 for an encoding or a charset that is
+   * not known, 400 when it breaks off or is late, 503 when others take the memory or the places.
+   */
+  async read(request: Request, maxBytes: number): Promise<string> {
+    const encodings = encodingsOf(request);
+    const length = request.headers.get("content-length");
+    if (length !== null && Number(length) > maxBytes) throw tooLarge(maxBytes);
+    const { load } = this.#parts;
+    let held = Number(length) > FREE_BYTES ? load.holdBody(Number(length)) : null;
+    const onPart = (bytes: number, total: number) => {
+      if (total <= FREE_BYTES) return;
+      if (held === null) held = load.holdBody(total);
+      else held.grow(bytes);
+    };
+    let bytes;
+    try {
+      bytes = await this.#inTime(() =>
+        length === null ? readBounded(request, maxBytes, onPart) : request.arrayBuffer()
+      );
+      if (encodings.length > 0) {
+        bytes = await unpacked(new Uint8Array(bytes), encodings, { loop: this.#parts, maxBytes });
+        onPart(bytes.length, bytes.length);
+      }
+    } catch (error) {
+      if (error instanceof Problem) throw error;
+      throw new Problem(400, `the body is incomplete: ${messageOf(error)}`);
+    } finally {
+      held?.release();
+    }
+    return decode(bytes, charsetOf(request));
+  }
+
+  /** Stops the timer and drops the waiting bodies. */
+  close(): void {
+    this.#timer?.cancel();
+    this.#timer = null;
+    for (const one of this.#waiting) this.#leave(one);
+  }
+
+  #inTime(read: () => Promise<Bytes>): Promise<Bytes> {
+    const { load } = this.#parts;
+    if (this.#waiting.size >= load.maxRequests) this.#makePlace(load.maxRequests);
+    return this.#untilLate(read());
+  }
+
+  #leave(one: Waiting): void {
+    if (this.#waiting.delete(one)) this.#parts.load.awaitedBodies--;
+  }
+
+  /** Rejects the body that has been arriving for longest. Throws a {@link Problem} when it is not slow. */
+  #makePlace(places: number): void {
+    const [oldest] = this.#waiting;
+    const problem = new Problem(503, `${places} bodies are being received; http.max.requests allows no more`);
+    if (this.#parts.clock.monotonicMs() - oldest!.sinceMs < SLOW_MS) throw problem;
+    this.#leave(oldest!);
+    oldest!.reject(problem);
+  }
+
+  #untilLate(body: Promise<Bytes>): Promise<Bytes> {
+    return new Promise((resolve, reject) => {
+      const one: Waiting = { sinceMs: this.#parts.clock.monotonicMs(), reject };
+      this.#waiting.add(one);
+      this.#parts.load.awaitedBodies++;
+      if (this.#timer === null) this.#look();
+      body.then((bytes) => {
+        this.#leave(one);
+        resolve(bytes);
+      }, (error) => {
+        this.#leave(one);
+        reject(error);
+      });
+    });
+  }
+
+  #look(): void {
+    this.#timer = null;
+    const nowMs = this.#parts.clock.monotonicMs();
+    for (const one of this.#waiting) {
+      if (nowMs - one.sinceMs < SLOWEST_MS) break;
+      this.#leave(one);
+      one.reject(new Problem(400, `the body did not arrive within ${SLOWEST_MS} ms`));
+    }
+    if (this.#waiting.size > 0) this.#timer = this.#parts.timers.after(CHECK_INTERVAL_MS, () => this.#look());
+  }
+}
+
+type Bytes = ArrayBuffer | Uint8Array;
+
+/** The charset of the request's body; null when none is given, or the one that JSON always has. */
+function charsetOf(request: Request): string | null {
+  const type = request.headers.get("content-type");
+  const named = type === null ? undefined : /;\s*charset\s*=\s*"?([^\s";]+)/i.exec(type)?.[1];
+  return named === undefined || /^utf-?(8|16)/i.test(named) ? null : named;
+}
+
+/** Invalid text is refused, because replacement characters would change the stored data. */
+function decode(content: Bytes, charset: string | null): string {
+  const bytes = content instanceof Uint8Array ? content : new Uint8Array(content);
+  if (charset !== null) return decodeAs(charset, bytes);
+  const text = textOfFile(bytes);
+  if (text === null) throw new Problem(400, "the body is not UTF-8");
+  return text;
+}
+
+function decodeAs(charset: string, bytes: Uint8Array): string {
+  let decoder;
+  try {
+    decoder = new TextDecoder(charset, { fatal: true });
+  } catch {
+    throw new Problem(415, `unsupported charset "${charset}"; expected UTF-8`);
+  }
+  try {
+    return decoder.decode(bytes);
+  } catch {
+    throw new Problem(400, `the body is not in the charset "${charset}" that it names`);
+  }
+}
+
+function tooLarge(maxBytes: number): Problem {
+  return new Problem(413, `the body is larger than ${maxBytes} bytes`);
+}
+
+/** A body without a Content-Length. `onPart` gets the size of each part, and the total. */
+async function readBounded(
+  { body }: Request,
+  maxBytes: number,
+  onPart: (bytes: number, total: number) => void,
+): Promise<Bytes> {
+  if (body === null) return new Uint8Array(0);
+  const reader = body.getReader();
+  const parts: Uint8Array<ArrayBuffer>[] = [];
+  let bytes = 0;
+  for (let part = await reader.read(); !part.done; part = await reader.read()) {
+    bytes += part.value.length;
+    try {
+      if (bytes > maxBytes) throw tooLarge(maxBytes);
+      onPart(part.value.length, bytes);
+    } catch (error) {
+      reader.cancel().catch(() => {});
+      throw error;
+    }
+    parts.push(part.value);
+  }
+  return await new Blob(parts).arrayBuffer();
+}
+
+/** A JSON text as a value. Throws a {@link Problem}. */
+export function parseJson(text: string): unknown {
+  try {
+    return parseExact(text);
+  } catch (error) {
+    throw noJson(error);
+  }
+}
+
+/** The same for a text that may be large: other requests are served while it is parsed. */
+export async function parseLargeJson(text: string, loop: Loop): Promise<unknown> {
+  if (text.length <= SHORT_LENGTH) return parseJson(text);
+  try {
+    return await runSteps(jsonSteps(text), { loop, what: "parsing JSON" });
+  } catch (error) {
+    throw noJson(error);
+  }
+}
+
+function noJson(error: unknown): Problem {
+  return new Problem(400, `the body is not JSON: ${messageOf(error)}`);
+}

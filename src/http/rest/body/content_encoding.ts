@@ -1,0 +1,80 @@
+/** Bodies that come compressed (RFC 9110, 8.4): others have their turns while a large one is unpacked. */
+
+import { promisify } from "node:util";
+import * as zlib from "node:zlib";
+import { messageOf } from "../../../core/errors.ts";
+import type { Loop } from "../../../core/work/runner.ts";
+import { isTooLarge } from "../../../records/compression/codec.ts";
+import { decompressPayload } from "../../../records/compression/in_slices.ts";
+import { Problem } from "../problem.ts";
+
+type Unpack = (bytes: Uint8Array, options: zlib.ZlibOptions) => Promise<Uint8Array>;
+const gunzip: Unpack = promisify(zlib.gunzip);
+const inflate: Unpack = promisify(zlib.inflate);
+const inflateRaw: Unpack = promisify(zlib.inflateRaw);
+const brotli: Unpack = promisify(zlib.brotliDecompress);
+
+const NAMES = ["gzip", "deflate", "br", "zstd"];
+/** Each encoding costs memory and time before the body can be checked. */
+const MAX_ENCODINGS = 2;
+
+interface Bounds {
+  readonly loop: Loop;
+  /** The most bytes that a body may hold unpacked. */
+  readonly maxBytes: number;
+}
+
+/** The encodings of a request's body in the order in which they were applied. Throws a {@link Problem} for others. */
+export function encodingsOf({ headers }: Request): string[] {
+  const header = headers.get("content-encoding");
+  if (header === null) return [];
+  const names = header.toLowerCase().split(",").map((name) => name.trim().replace(/^x-gzip$/, "gzip"));
+  const encodings = names.filter((name) => name !== "" && name !== "identity");
+  if (encodings.length <= MAX_ENCODINGS && encodings.every((name) => NAMES.includes(name))) return encodings;
+  throw new Problem(
+    415,
+    `the body has the content-encoding "${header}"; expected ${NAMES.join(", ")}, or none`,
+    { headers: { "accept-encoding": NAMES.join(", ") } },
+  );
+}
+
+/** The decompressed body. Throws a {@link Problem}: 413 when it is too large, 400 when it is damaged. */
+export async function unpacked(
+  body: Uint8Array,
+  encodings: readonly string[],
+  bounds: Bounds,
+): Promise<Uint8Array> {
+  let bytes = body;
+  for (const encoding of encodings.toReversed()) bytes = await unpack(bytes, encoding, bounds);
+  return bytes;
+}
+
+async function unpack(bytes: Uint8Array, encoding: string, { loop, maxBytes }: Bounds): Promise<Uint8Array> {
+  try {
+    if (encoding === "zstd") {
+      return await decompressPayload("zstd", bytes, {
+        loop,
+        what: "unpacking a body",
+        maxOutputBytes: maxBytes,
+      });
+    }
+    const run = encoding === "gzip"
+      ? gunzip
+      : encoding === "br"
+      ? brotli
+      : hasZlibHeader(bytes)
+      ? inflate
+      : inflateRaw;
+    return await run(bytes, { maxOutputLength: maxBytes });
+  } catch (error) {
+    if (isTooLarge(error) || (error as { code?: unknown }).code === "ERR_BUFFER_TOO_LARGE") {
+      throw new Problem(413, `the body holds more than ${maxBytes} bytes unpacked`);
+    }
+    throw new Problem(400, `the body is not ${encoding}, as its content-encoding says: ${messageOf(error)}`);
+  }
+}
+
+/** "deflate" means the zlib format, but many clients send raw deflate data. */
+function hasZlibHeader([first = 0, second = 0]: Uint8Array): boolean {
+  return (first & 0x0f) === 8 && (first * 256 + second) % 31 === 0;
+}

@@ -1,0 +1,78 @@
+/**
+ * Bytes in JSON, in the same form as `sluice produce` and `sluice consume` with `--format json`: a string stands for
+ * its UTF-8 bytes, any other value for its JSON text; bytes that are no text are base64 in another field.
+ */
+
+import { isUtf8 } from "node:buffer";
+import { CHUNK_BYTES, LongString } from "../../../json.ts";
+import type { Json } from "../../../../admin/schema.ts";
+import { InvalidValue } from "../../../../admin/schema.ts";
+import { jsonBytes } from "../../../../admin/records/record_fields.ts";
+import { parseExact, printExact } from "../../../../core/text/exact_json.ts";
+import { fromBase64, toBase64 } from "../../../../core/bytes/base64.ts";
+import { encodeUtf8 } from "../../../../core/bytes/bytes.ts";
+
+/** Parsing more as JSON would keep the broker busy for too long. */
+const MAX_PARSED_BYTES = 4_194_304;
+
+/** How bytes are shown: as text where they are UTF-8, as JSON where they are that too, or always as base64. */
+export const valueFormats = ["text", "json", "base64"] as const;
+export type ValueFormat = (typeof valueFormats)[number];
+
+/** The bytes of a field or of its base64 variant; null when both are missing or null. */
+export function bytesOf(
+  name: string,
+  value: Json | Uint8Array | undefined,
+  base64: string | undefined,
+): Uint8Array | null {
+  if (base64 !== undefined) {
+    if (value !== undefined) {
+      throw new InvalidValue(`conflicts with ${name}Base64; expected one of them`).inside(name);
+    }
+    return base64Bytes(`${name}Base64`, base64);
+  }
+  if (value === undefined || value === null) return null;
+  if (value instanceof Uint8Array) return value;
+  const text = typeof value === "string" ? value : printExact(value);
+  // JSON escapes can contain characters that UTF-8 cannot.
+  if (!text.isWellFormed()) throw new InvalidValue("holds half of a surrogate pair").inside(name);
+  return encodeUtf8(text);
+}
+
+function base64Bytes(name: string, text: string): Uint8Array {
+  const bytes = fromBase64(text);
+  if (bytes === null) throw new InvalidValue("is not base64").inside(name);
+  return bytes;
+}
+
+/** Bytes as the field `name`, or as its twin when they are no text. */
+export function shownBytes(
+  name: string,
+  bytes: Uint8Array | null,
+  format: ValueFormat,
+): { readonly [field: string]: Json } {
+  if (bytes === null) return { [name]: null };
+  if (bytes.length > (format === "json" ? MAX_PARSED_BYTES : CHUNK_BYTES)) {
+    const isBase64 = format === "base64" || !isUtf8(bytes);
+    const problem = format === "json" && !isBase64 &&
+      { [`${name}Problem`]: `it is shown as text, because it has more than ${MAX_PARSED_BYTES} bytes` };
+    return {
+      [isBase64 ? `${name}Base64` : name]: new LongString(bytes, { isBase64 }) as unknown as Json,
+      ...problem,
+    };
+  }
+  if (format === "base64") return { [`${name}Base64`]: toBase64(bytes) };
+  const shown = jsonBytes(name, bytes);
+  const text = shown[name];
+  return format === "json" && typeof text === "string" ? { [name]: jsonOf(text) } : shown;
+}
+
+function jsonOf(text: string): Json {
+  // Most texts are not JSON, and throwing is slow.
+  if (!/^\s*[[{"\d\-tfn]/.test(text)) return text;
+  try {
+    return parseExact(text) as Json;
+  } catch {
+    return text;
+  }
+}

@@ -1,0 +1,67 @@
+/**
+ * The fast path for the most frequent request: one record as JSON, without special options. All other requests take
+ * the normal route, which gives the same answers.
+ */
+
+import type { Producer } from "../../../../client/producer/producer.ts";
+import type { App } from "../../../app.ts";
+import { jsonText } from "../../../json.ts";
+import type { RestContext } from "../../context.ts";
+import { parseJson } from "../../body/body.ts";
+import { problemAnswer } from "../../serve.ts";
+import { type AcksName, acksNames } from "./producers.ts";
+import { produceAll } from "./produce.ts";
+import { recordsOf } from "../read_records.ts";
+import type { Destination } from "./schema_writer.ts";
+
+const PREFIX = "/topics/";
+const SUFFIX = "/produce";
+/** A larger body takes longer than the way it goes. */
+const MAX_BYTES = 16_384;
+const NAME = /^[a-zA-Z0-9._-]{1,249}$/;
+/** Deno answers fastest with a single header; answers to POST are not cached anyway (RFC 9110). */
+const HEADERS: HeadersInit = { "content-type": "application/json" };
+
+const acksByQuery: ReadonlyMap<string, AcksName> = new Map([
+  ["", "all"],
+  ...acksNames.map((acks) => [`?acks=${acks}`, acks] as const),
+]);
+
+/** The topic and partition in a URL for producing; null for other URLs, and for those with more parameters. */
+export function produceTarget(url: string): { readonly topic: string; readonly acks: AcksName } | null {
+  const queryAt = url.indexOf("?");
+  const end = queryAt < 0 ? url.length : queryAt;
+  if (!url.endsWith(SUFFIX, end)) return null;
+  const from = url.indexOf("/", url.indexOf("//") + 2);
+  const acks = acksByQuery.get(url.slice(end));
+  if (acks === undefined || !url.startsWith(PREFIX, from)) return null;
+  const topic = url.slice(from + PREFIX.length, end - SUFFIX.length);
+  return NAME.test(topic) ? { topic, acks } : null;
+}
+
+/** Answers a request, or returns null when it has to take the normal route. */
+export function quickProduce(
+  rest: RestContext,
+): NonNullable<App["quick"]> {
+  return (request, sender) => {
+    if (request.method !== "POST") return null;
+    const { url, headers } = request;
+    const target = produceTarget(url);
+    if (target === null || headers.get("content-type") !== "application/json") return null;
+    const length = headers.get("content-length");
+    if (length === null || Number(length) > MAX_BYTES || headers.has("content-encoding")) return null;
+    return answer(request, rest.producers.of(target.acks), { rest, sender, topic: target.topic });
+  };
+}
+
+async function answer(request: Request, producer: Producer, to: Destination): Promise<Response> {
+  const { rest, topic } = to;
+  try {
+    rest.checkServing();
+    const records = await recordsOf(parseJson(await rest.bodies.read(request, MAX_BYTES)), to);
+    const { status, body } = await produceAll(producer, topic, records);
+    return new Response(jsonText(body), { status, headers: HEADERS });
+  } catch (error) {
+    return problemAnswer(rest, "produce", error, request.url);
+  }
+}

@@ -1,0 +1,242 @@
+/** Writes keys and values with the schemas that a request names for them. */
+
+import { printExact } from "../../../../core/text/exact_json.ts";
+import { runSteps } from "../../../../core/work/runner.ts";
+import { type Steps, waitFor } from "../../../../core/work/steps.ts";
+import { refusals, RegistryError } from "../../../../registry/errors.ts";
+import {
+  checkWriter,
+  encoded,
+  type Unwritten,
+  type Writer,
+} from "../../../../registry/fence/record_encoder.ts";
+import type { Column, FoundSchema } from "../../../../registry/reading/found_schemas.ts";
+import { foundSchema, type SchemaFinder } from "../../../../registry/schema_finder.ts";
+import type { StoredSchema } from "../../../../registry/records.ts";
+import { register } from "../../../../registry/changes/register.ts";
+import type { Registry } from "../../../../registry/registry.ts";
+import { plainSchema } from "../../../../registry/changes/sent.ts";
+import type { RegistryState } from "../../../../registry/state.ts";
+import { contextOf, isValidSubject, parseSubject, subjectText } from "../../../../registry/subjects.ts";
+import { SCHEMA_TYPES, SchemaError } from "../../../../schemas/schema.ts";
+import { type RecordPart, SCHEMA_HEADERS } from "../../../../schemas/wire_format.ts";
+import { demandChange, maySee } from "../../../registry/rights.ts";
+import type { Sender } from "../../../sender.ts";
+import type { RestContext } from "../../context.ts";
+import { Problem } from "../../problem.ts";
+import {
+  type Infer,
+  integer,
+  InvalidValue,
+  named,
+  oneOf,
+  optional,
+  string,
+  struct,
+} from "../../../../admin/schema.ts";
+import type { NewRecord, ReadyRecord } from "../record_json.ts";
+
+/** How many different schemas the records of one request may name. */
+const MAX_SCHEMAS = 100;
+const PARTS = ["key", "value"] as const;
+
+/** The schema to write a key or value with. */
+export const schemaChoice = named(
+  "SchemaChoice",
+  struct({
+    id: optional(integer({ description: "Its id in the schema registry.", minimum: 0 })),
+    subject: optional(string({ description: "The newest version of a subject, unless `version` is given." })),
+    version: optional(integer({ minimum: 1 })),
+    schema: optional(string({
+      description:
+        "The text of a schema. A new one is registered under `subject`, or else under the topic's.",
+    })),
+    type: optional(oneOf(SCHEMA_TYPES, { description: "The type of `schema`; AVRO by default." })),
+    message: optional(string({ description: "A message of a Protobuf schema that is not the first one." })),
+  }, {
+    description: "The schema to write with, by its id, by its subject, or as a text.",
+    aliases: { schema_id: "id", schema_version: "version", schemaType: "type", schema_type: "type" },
+    atLeastOne: ["id", "subject", "schema"],
+  }),
+);
+export type SchemaChoice = Infer<typeof schemaChoice>;
+
+/** The topic for records, and their sender. */
+export interface Destination {
+  readonly rest: RestContext;
+  readonly sender: Sender;
+  readonly topic: string;
+}
+
+/** Encodes a record with its schema. Throws `InvalidValue` when the record does not match. */
+export type Write = (record: NewRecord) => ReadyRecord;
+
+/** Finds the schemas that records name; null when they name none. Rejects with a {@link Problem}. */
+export function writerFor(records: readonly NewRecord[], to: Destination): Promise<Write> | null {
+  const hasSchemas = records.some((one) => PARTS.some((part) => choiceOf(one, part) !== undefined));
+  return hasSchemas ? openWriter(records, to) : null;
+}
+
+/** The schema to write with. That of a record which was read says what its bytes are already written with. */
+function choiceOf(record: NewRecord, part: RecordPart): SchemaChoice | undefined {
+  const decoded = part === "key" ? record.decodedKey : record.decodedValue;
+  return decoded === undefined ? record[`${part}Schema`] : undefined;
+}
+
+async function openWriter(records: readonly NewRecord[], to: Destination): Promise<Write> {
+  const parts = await runSteps(partsOf(records, to), { loop: to.rest.http, what: "reading records" });
+  const results = {
+    key: new Map<NewRecord, Uint8Array | SchemaError>(),
+    value: new Map<NewRecord, Uint8Array | SchemaError>(),
+  };
+  let done = 0;
+  for await (const some of encoded(parts, `writing ${to.topic}`)) {
+    for (const result of some) {
+      const { part, record } = parts[done++]!;
+      results[part].set(record, result);
+    }
+    // The first error refuses the request.
+    if (some.some((one) => one instanceof SchemaError)) break;
+  }
+  return (record) => {
+    const written: Partial<Record<RecordPart, Uint8Array>> = {};
+    for (const part of PARTS) {
+      if (choiceOf(record, part) === undefined) continue;
+      checkAlone(record, part);
+      const result = results[part].get(record);
+      if (result instanceof SchemaError) {
+        throw new InvalidValue(`does not fit its schema: ${result.message}`).inside(part);
+      }
+      if (result !== undefined) written[part] = result;
+    }
+    return { ...record, ...written };
+  };
+}
+
+/** The keys and values that are written with a schema, in the order of their records. */
+function* partsOf(
+  records: readonly NewRecord[],
+  to: Destination,
+): Steps<(Unwritten & { record: NewRecord; part: RecordPart })[]> {
+  const parts = [];
+  const writers = { key: new Map<SchemaChoice, Writer>(), value: new Map<SchemaChoice, Writer>() };
+  /** Records of a body share schemas that have the same text. */
+  const byText = new Map<string, Writer>();
+  for (const record of records) {
+    for (const part of PARTS) {
+      const choice = choiceOf(record, part);
+      if (choice === undefined) continue;
+      if (!writers[part].has(choice)) {
+        const text = `${part} ${JSON.stringify(choice)}`;
+        if (byText.size === MAX_SCHEMAS && !byText.has(text)) {
+          throw new Problem(413, `the records name too many schemas; expected at most ${MAX_SCHEMAS}`);
+        }
+        byText.set(text, byText.get(text) ?? (yield* waitFor(findWriter(choice, part, to))));
+        writers[part].set(choice, byText.get(text)!);
+      }
+      const value = record[part] ?? null;
+      if (value !== null) {
+        parts.push({ record, part, writer: writers[part].get(choice)!, json: printExact(value) });
+      }
+    }
+    yield;
+  }
+  return parts;
+}
+
+/** Refuses fields that contradict the schema of the key or value. */
+function checkAlone(record: NewRecord, part: RecordPart): void {
+  if (record[`${part}Base64`] !== undefined) {
+    throw new InvalidValue(`conflicts with ${part}Schema; expected ${part} as JSON`).inside(`${part}Base64`);
+  }
+  const { headers = [] } = record;
+  const names = Array.isArray(headers) ? headers.map(({ key }) => key) : Object.keys(headers);
+  if (names.includes(SCHEMA_HEADERS[part])) {
+    throw new InvalidValue(`has ${SCHEMA_HEADERS[part]} beside ${part}Schema`).inside("headers");
+  }
+}
+
+async function findWriter(choice: SchemaChoice, part: RecordPart, to: Destination): Promise<Writer> {
+  const { http } = to.rest;
+  try {
+    const { id, schema } = "schemas" in http
+      ? await remoteSchema(choice, http.schemas, { topic: to.topic, part })
+      : await ownSchema(choice, await http.registry(), { ...to, part });
+    const writer = { id, schema, message: choice.message };
+    await checkWriter(writer, `writing ${to.topic}`);
+    return writer;
+  } catch (error) {
+    if (error instanceof SchemaError) throw new Problem(422, `${part}Schema: ${error.message}`);
+    if (!(error instanceof RegistryError)) throw error;
+    const status = error.code >= 50_000 ? 503 : Math.floor(error.code / 100) === 409 ? 409 : 422;
+    throw new Problem(status, `${part}Schema: ${error.message}`);
+  }
+}
+
+async function ownSchema(
+  choice: SchemaChoice,
+  registry: Registry,
+  to: Destination & Column,
+): Promise<FoundSchema> {
+  const stored = choice.schema === undefined
+    ? await find(choice, registry, to.sender)
+    : await registered(choice, choice.schema, registry, to);
+  return foundSchema(stored, registry.known.schemas, () => registry.known.state)!;
+}
+
+/** Finds or registers a schema in the registry of a remote cluster. */
+async function remoteSchema(
+  choice: SchemaChoice,
+  schemas: SchemaFinder,
+  column: Column,
+): Promise<FoundSchema> {
+  const { subject = `${column.topic}-${column.part}`, schema, type: schemaType = "AVRO" } = choice;
+  if (choice.version !== undefined) {
+    throw new SchemaError("version is not supported by sluice dashboard; expected id");
+  }
+  const id = choice.id ??
+    (schema === undefined ? null : await schemas.register(subject, { schema, schemaType, references: [] }));
+  const found = await (id === null ? schemas.newest(subject) : schemas.find(id, column));
+  const isOther = found === null || (choice.type ?? found.schema.source.type) !== found.schema.source.type ||
+    (choice.subject !== undefined && !found.subjects().includes(subject));
+  if (isOther) throw refusals.noSchema(JSON.stringify(choice));
+  return found;
+}
+
+/** Finds a registered schema; everything that the request says about it must be true. Throws `RegistryError`. */
+async function find(choice: SchemaChoice, registry: Registry, sender: Sender): Promise<StoredSchema> {
+  const { id, subject, version, type } = choice;
+  const wanted = subject === undefined ? undefined : subjectText(parseSubject(subject));
+  const versionIn = (state: RegistryState) => {
+    const all = id === undefined
+      ? state.versions(wanted!, "without")
+      : state.byId(id, contextOf(wanted ?? ""));
+    return all.findLast((one) =>
+      (wanted === undefined || one.subject === wanted) &&
+      (version === undefined || one.version === version) &&
+      (type === undefined || one.schemaType === type) && maySee(sender, one.subject)
+    );
+  };
+  const known = id === undefined ? undefined : versionIn(registry.known.state);
+  const found = known ?? versionIn((await registry.newest()).state);
+  if (found === undefined) throw refusals.noSchema(JSON.stringify(choice));
+  return found;
+}
+
+/** Registers a schema unless it is there. Throws `RegistryError`. */
+async function registered(
+  { id, version, subject, type }: SchemaChoice,
+  schema: string,
+  registry: Registry,
+  { sender, topic, part }: Destination & { readonly part: RecordPart },
+): Promise<StoredSchema> {
+  if (id !== undefined || version !== undefined) {
+    throw new SchemaError("an id or a version conflicts with the text of the schema; expected one of them");
+  }
+  const name = subject ?? `${topic}-${part}`;
+  if (!isValidSubject(name)) throw refusals.invalidSubject(name);
+  const place = subjectText(parseSubject(name));
+  demandChange(sender, place);
+  const sent = plainSchema({ subject: place, schema, schemaType: type ?? "AVRO" });
+  return (await registry.change((basis) => register(sent, basis))).version;
+}

@@ -1,0 +1,142 @@
+/** `POST /transactions`: stores records of several topics, all or none. */
+
+import type { Cluster } from "../../../../client/cluster.ts";
+import type { RecordResult } from "../../../../client/producer/options.ts";
+import { Producer } from "../../../../client/producer/producer.ts";
+import { Transaction } from "../../../../client/transactions/transaction.ts";
+import { addTo, sum } from "../../../../core/collections/lists.ts";
+import { ClusterRight } from "../../../../security/acl/rights.ts";
+import type { Sender } from "../../../sender.ts";
+import { parseLargeJson } from "../../body/body.ts";
+import { MAX_BATCH_RECORDS, type RestContext } from "../../context.ts";
+import { partitionIndex } from "../../../../admin/fields.ts";
+import { Problem } from "../../problem.ts";
+import { route } from "../../route.ts";
+import {
+  type Infer,
+  integer,
+  InvalidValue,
+  list,
+  long,
+  mapOf,
+  named,
+  struct,
+} from "../../../../admin/schema.ts";
+import { readValue } from "../../serve.ts";
+import { store } from "./produce.ts";
+import { MAX_RECORD_BYTES } from "./producers.ts";
+import type { SentRecord } from "../read_records.ts";
+import { newRecord, recordOf } from "../record_json.ts";
+import { writerFor } from "./schema_writer.ts";
+
+const JSON_TYPE = "application/json";
+/** A transaction that takes longer is aborted by the brokers, in milliseconds. */
+const TIMEOUT_MS = 30_000;
+const MAX_TOPICS = 1_000;
+
+const newTransaction = named(
+  "NewTransaction",
+  struct({
+    topics: mapOf(list(newRecord, { minItems: 1, maxItems: MAX_BATCH_RECORDS }), {
+      description: "The records by topic.",
+      maxProperties: MAX_TOPICS,
+    }),
+  }),
+);
+
+const place = struct({
+  partition: partitionIndex,
+  offset: integer({ minimum: 0 }),
+  timestamp: long({ description: "Unix milliseconds." }),
+});
+const committed = named(
+  "Committed",
+  struct({ topics: mapOf(list(place)) }, {
+    description: "The partition and offset of each record, in their order.",
+  }),
+);
+
+/** A record and the topic that it is for. */
+interface Addressed {
+  readonly topic: string;
+  readonly record: SentRecord;
+}
+
+export const transactionRoute = route({
+  method: "POST",
+  path: "/transactions",
+  needs: [ClusterRight.ALTER],
+  operationId: "produceAtomically",
+  tag: "Records",
+  summary: "Stores records of several topics, all or none",
+  description: "Consumers of committed records see all of them or none. After an error none is committed; " +
+    "after a 503 or 504 the result is unknown.",
+  rawBody: { contentTypes: { [JSON_TYPE]: newTransaction } },
+  success: { status: 200, description: "Everything is stored.", schema: committed },
+  problems: [404, 413, 422],
+  async handle({ request, sender }, rest) {
+    const text = await rest.bodies.read(request, rest.http.config.get("http.max.body.bytes"));
+    const records = await addressedIn(await parseLargeJson(text, rest.http), rest, sender);
+    const results = await rest.alone((cluster) => storeAll(cluster, records, rest), rest.waiting);
+    const topics = new Map<string, Infer<typeof place>[]>();
+    results.forEach(({ partition, offset, logAppendTimeMs }, index) => {
+      const { topic, record } = records[index]!;
+      const timestamp = logAppendTimeMs < 0 ? record.timestamp : logAppendTimeMs;
+      addTo(topics, topic, { partition, offset, timestamp });
+    });
+    return { body: { topics: Object.fromEntries(topics) } };
+  },
+});
+
+async function addressedIn(body: unknown, rest: RestContext, sender: Sender): Promise<Addressed[]> {
+  const nowMs = rest.http.clock.wallMs();
+  const { topics } = readValue(newTransaction, body);
+  const count = sum(Object.values(topics).map((ofTopic) => ofTopic.length));
+  if (count === 0) throw new Problem(422, "the body has no record; expected at least one");
+  if (count > MAX_BATCH_RECORDS) {
+    throw new Problem(413, `there are ${count} records; expected at most ${MAX_BATCH_RECORDS}`);
+  }
+  const records: Addressed[] = [];
+  for (const [topic, ofTopic] of Object.entries(topics)) {
+    const write = await writerFor(ofTopic, { rest, sender, topic });
+    for (const [index, given] of ofTopic.entries()) {
+      try {
+        records.push({ topic, record: recordOf(write === null ? given : write(given), nowMs) });
+      } catch (error) {
+        if (!(error instanceof InvalidValue)) throw error;
+        throw new Problem(422, `topics.${topic}[${index}]: ${error.message}`);
+      }
+    }
+  }
+  return records;
+}
+
+/** Resolves when all records count; throws why none of them does. */
+async function storeAll(
+  cluster: Cluster,
+  records: readonly Addressed[],
+  rest: RestContext,
+): Promise<RecordResult[]> {
+  const transactionalId = rest.transactionalIds.take();
+  const transaction = await Transaction.begin(cluster, { transactionalId, timeoutMs: TIMEOUT_MS });
+  const producer = new Producer(cluster, {
+    transaction,
+    lingerMs: 0,
+    maxRequestBytes: MAX_RECORD_BYTES,
+    deliveryTimeoutMs: transaction.timeoutMs / 2,
+    createsTopics: rest.http.config.get("auto.create.topics.enable"),
+  });
+  try {
+    const results = await Promise.all(records.map(({ topic, record }) => store(producer, topic, record)));
+    const failed = results.find(({ error }) => error !== null);
+    if (failed?.error) throw failed.error;
+    await transaction.commit();
+    return results;
+  } catch (error) {
+    await transaction.abort().catch(() => {});
+    throw error;
+  } finally {
+    producer.abort();
+    rest.transactionalIds.giveBack(transactionalId);
+  }
+}

@@ -1,0 +1,187 @@
+/**
+ * Checks the batches of one append before anything is written: either all of them may be appended or none is. One
+ * instance serves all appends of a log, so that a check allocates nothing.
+ */
+
+import type { Long } from "../../core/bytes/long.ts";
+import { BatchCursor, type BatchFault, type BatchView, verifyBatch } from "../../records/batch.ts";
+import type { AppendError, AppendOptions, AppendRefused } from "./append_result.ts";
+import type { LogConfig } from "../log_config.ts";
+import type { ProducerEntry, WrittenBatch } from "../producers/producer_entry.ts";
+import { checkBatch, type ProducerFault, type ProducerState } from "../producers/producer_state.ts";
+import { SentRecords } from "./sent_records.ts";
+
+const errorOfFault: Readonly<Partial<Record<BatchFault, AppendError>>> = {
+  "too large": "message-too-large",
+  "old magic": "invalid-record",
+  "value out of range": "invalid-record",
+  "counts differ": "invalid-record",
+  "unknown compression": "invalid-record",
+};
+
+/** Builds the result of a refused append. */
+export function refused(error: AppendError, message: string): AppendRefused {
+  return { error, message };
+}
+
+export class AppendCheck {
+  /** The earlier batch of a duplicate; then the other fields are unused. */
+  duplicate: WrittenBatch | null = null;
+  /** The number of offsets that the batches take. */
+  offsetsTaken = 0;
+  /** The largest timestamp. */
+  maxTimestamp: Long = -1;
+  /** The batch to append instead: a client's only batch, rewritten; null when it can stay. */
+  rewritten: Uint8Array | null = null;
+
+  readonly #producers: ProducerState;
+  readonly #sent = new SentRecords();
+  #config: LogConfig;
+  #verify: { readonly maxBytes: number; readonly fromProducer: boolean };
+  /** Producers as they will be behind the batches checked so far; used only when there are several batches. */
+  readonly #staged = new Map<Long, ProducerEntry>();
+
+  constructor(producers: ProducerState, config: LogConfig) {
+    this.#producers = producers;
+    this.#config = config;
+    this.#verify = { maxBytes: config.maxMessageBytes, fromProducer: true };
+  }
+
+  useConfig(config: LogConfig): void {
+    this.#config = config;
+    this.#verify = { maxBytes: config.maxMessageBytes, fromProducer: true };
+  }
+
+  /** Checks all batches that `cursor` walks over; null when they may be appended, or when {@link duplicate} is set. */
+  run(cursor: BatchCursor, options: AppendOptions, nowMs: number): AppendRefused | null {
+    const { origin = "client", checked } = options;
+    const sent = checked ?? this.#sent;
+    this.duplicate = null;
+    this.offsetsTaken = 0;
+    this.maxTimestamp = -1;
+    this.rewritten = null;
+    if (this.#staged.size > 0) this.#staged.clear();
+    const records = cursor.bytes;
+    let several = false;
+    while (cursor.next()) {
+      const fault = verifyBatch(records, cursor.at, this.#verify);
+      if (fault !== null) return this.#refuseFault(fault, cursor);
+      if (cursor.nextAt < records.length) several = true;
+      const problem = this.#checkBatch(cursor, options, nowMs) ??
+        this.#checkProducer(cursor, options, several);
+      if (problem !== null || this.duplicate !== null) return problem;
+      if (origin === "client" && sent.rewritten !== null) {
+        if (several) {
+          return refused("invalid-record", "append: the records of a batch have gaps in their offsets");
+        }
+        this.rewritten = sent.rewritten;
+      }
+      this.offsetsTaken += cursor.lastOffsetDelta + 1;
+      const { maxTimestamp } = origin === "client" ? sent : cursor;
+      if (maxTimestamp > this.maxTimestamp) this.maxTimestamp = maxTimestamp;
+    }
+    if (cursor.fault !== null) return this.#refuseFault(cursor.fault, cursor);
+    return records.length === 0 ? refused("invalid-record", "append: missing record batch") : null;
+  }
+
+  #refuseFault(fault: BatchFault, cursor: BatchCursor): AppendRefused {
+    const error = errorOfFault[fault] ?? "corrupt-message";
+    const wanted = fault === "too large" ? `, expected at most ${this.#config.maxMessageBytes} bytes` : "";
+    return refused(error, `append record batch: ${fault} at ${cursor.at}${wanted}`);
+  }
+
+  #checkBatch(batch: BatchView, options: AppendOptions, nowMs: number): AppendRefused | null {
+    const { origin = "client", checked } = options;
+    if (origin !== "client") return null;
+    if (batch.isControl) return refused("invalid-record", "append: a client may not write control records");
+    if (batch.producerId >= 0 && (batch.baseSequence < 0 || batch.producerEpoch < 0)) {
+      return refused("invalid-record", `append: missing sequence number from producer ${batch.producerId}`);
+    }
+    if (batch.isTransactional && batch.producerId < 0) {
+      return refused("invalid-record", "append: missing producer id in a transactional batch");
+    }
+    // A producer does not know the place of its batch in the log.
+    if (batch.baseOffset !== 0) {
+      return refused("invalid-record", `append: invalid base offset ${batch.baseOffset}, expected 0`);
+    }
+    return checked !== undefined ? null : this.#sent.check(batch, this.#config, nowMs);
+  }
+
+  #checkProducer(batch: BatchView, options: AppendOptions, several: boolean): AppendRefused | null {
+    const { producerId } = batch;
+    if (producerId < 0) return null;
+    const { origin = "client", guard } = options;
+    if (batch.isControl) {
+      const fault = this.#producers.checkMarker(batch, options.marker);
+      return fault === null ? null : refuseProducer(fault, batch);
+    }
+    const isClient = origin === "client";
+    this.duplicate = isClient ? this.#producers.findDuplicate(batch) : null;
+    if (this.duplicate !== null) return null;
+    if (guard !== undefined && batch.isTransactional) {
+      const fault = this.#producers.checkVerified(batch, guard);
+      if (fault !== null) return refuseProducer(fault, batch);
+    }
+    if (!isClient) {
+      // A coordinator writes offset commits on behalf of producers, without sequences.
+      const stale = this.#producers.isStaleEpoch(batch);
+      return stale ? refuseProducer("invalid-producer-epoch", batch) : null;
+    }
+    if (!several) {
+      const fault = this.#producers.check(batch);
+      return fault === null ? null : refuseProducer(fault, batch);
+    }
+    let entry = this.#staged.get(producerId);
+    if (entry === undefined) {
+      entry = this.#producers.stage(producerId);
+      this.#staged.set(producerId, entry);
+    }
+    const fault = checkBatch(entry, batch);
+    if (fault !== null) return refuseProducer(fault, batch);
+    entry.addBatch(batch, 0);
+    return null;
+  }
+}
+
+/** Facts about the batches that a follower has received. */
+export interface FollowerBatches {
+  readonly baseOffset: number;
+  readonly lastOffset: number;
+  readonly maxTimestamp: Long;
+}
+
+/** Checks batches from a leader: whole, sound, and none of them below `logEndOffset`. There is at least one. */
+export function checkFollowerBatches(
+  records: Uint8Array,
+  logEndOffset: number,
+): FollowerBatches | AppendRefused {
+  const cursor = new BatchCursor(records);
+  let nextOffset = logEndOffset;
+  let baseOffset = -1;
+  let maxTimestamp: Long = -1;
+  while (cursor.next()) {
+    const fault = verifyBatch(records, cursor.at);
+    if (fault !== null) return refused("corrupt-message", `append as follower: ${fault} at ${cursor.at}`);
+    if (cursor.baseOffset < nextOffset) {
+      return refused(
+        "unexpected-offset",
+        `append as follower: offset ${cursor.baseOffset}, expected ${nextOffset}`,
+      );
+    }
+    if (baseOffset < 0) baseOffset = cursor.baseOffset;
+    nextOffset = cursor.nextOffset;
+    if (cursor.maxTimestamp > maxTimestamp) maxTimestamp = cursor.maxTimestamp;
+  }
+  if (cursor.fault !== null) {
+    return refused("corrupt-message", `append as follower: ${cursor.fault} at ${cursor.nextAt}`);
+  }
+  return { baseOffset, lastOffset: nextOffset - 1, maxTimestamp };
+}
+
+function refuseProducer(fault: ProducerFault, batch: BatchView): AppendRefused {
+  const { producerId, producerEpoch, baseSequence } = batch;
+  return refused(
+    fault,
+    `append: ${fault}, producer ${producerId} epoch ${producerEpoch} sequence ${baseSequence}`,
+  );
+}

@@ -1,0 +1,88 @@
+/** The result of an append. */
+
+import type { Long } from "../../core/bytes/long.ts";
+import type { MarkerOptions, ProducerFault, VerificationGuard } from "../producers/producer_state.ts";
+
+/** Why an append was refused. Nothing was written. The broker maps each to a Kafka error code. */
+export type AppendError =
+  /** CORRUPT_MESSAGE: the bytes are not whole batches, or a checksum is wrong. */
+  | "corrupt-message"
+  /** MESSAGE_TOO_LARGE: a batch is larger than `max.message.bytes`. */
+  | "message-too-large"
+  /** RECORD_LIST_TOO_LARGE: the batches do not fit `segment.bytes`. */
+  | "record-list-too-large"
+  /**
+   * INVALID_RECORD: magic 0 or 1, counts that differ, records that are malformed, control records from a client, a
+   * missing key in a compacted topic.
+   */
+  | "invalid-record"
+  /** INVALID_TIMESTAMP: beyond `message.timestamp.before.max.ms` or `message.timestamp.after.max.ms`. */
+  | "invalid-timestamp"
+  /** Of the producer's state: see {@link ProducerFault}. */
+  | ProducerFault
+  /** Internal: the records take long to check, which `checkInSlices` must do first. */
+  | "needs-slices"
+  /** For followers: the batches do not continue the log. */
+  | "unexpected-offset"
+  /** KAFKA_STORAGE_ERROR, retriable: the disk is full. Reads still work. */
+  | "no-space"
+  /** KAFKA_STORAGE_ERROR: the log is offline. */
+  | "storage-error";
+
+/** The batches are in the log. */
+export interface Appended {
+  readonly error: null;
+  readonly baseOffset: number;
+  readonly lastOffset: number;
+  /** For LogAppendTime, the timestamp the records were given in milliseconds; otherwise -1. */
+  readonly logAppendTimeMs: number;
+  readonly logStartOffset: number;
+  /** True when an idempotent producer repeated a batch: the offsets are those of the first append. */
+  readonly duplicate: boolean;
+}
+
+/** The batches are not in the log. */
+export interface AppendRefused {
+  readonly error: AppendError;
+  readonly message: string;
+  /** The records that were wrong, when it was because of some of them (KIP-467). */
+  readonly records?: readonly RefusedRecord[];
+}
+
+/** A record that may not be appended. */
+export interface RefusedRecord {
+  /** Its place in the batch, from 0 on. */
+  readonly index: number;
+  readonly message: string;
+}
+
+/** The result of a check of valid records. */
+export interface SoundRecords {
+  /** The rewritten batch, when it could not be changed in place. */
+  readonly rewritten: Uint8Array | null;
+  /** The largest timestamp of the records. */
+  readonly maxTimestamp: Long;
+}
+
+export type AppendResult = Appended | AppendRefused;
+
+/**
+ * The source of the batches: a client may not send control records, and its producer's sequence numbers are checked.
+ */
+export type AppendOrigin = "client" | "coordinator" | "raft";
+
+export interface AppendOptions {
+  /** Written into each batch. */
+  readonly leaderEpoch: number;
+  /** "client" by default. */
+  readonly origin?: AppendOrigin | undefined;
+  /**
+   * The verification of a transactional batch by its coordinator (KIP-890); null when its transaction was open here and
+   * must still be. Batches without one are not checked.
+   */
+  readonly guard?: VerificationGuard | null | undefined;
+  /** The result of `checkInSlices`, for a batch whose records were checked before the append. */
+  readonly checked?: SoundRecords | undefined;
+  /** For markers. */
+  readonly marker?: MarkerOptions | undefined;
+}

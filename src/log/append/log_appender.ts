@@ -1,0 +1,223 @@
+/**
+ * Appends record batches to the end of a log, as its leader or as a follower, and rolls its segments. All batches of
+ * an append are written, with one write, or none.
+ */
+
+import { assert } from "../../core/assert.ts";
+import type { Long } from "../../core/bytes/long.ts";
+import { DiskError } from "../../platform/disk.ts";
+import {
+  BatchCursor,
+  NO_TIMESTAMP,
+  setBaseOffset,
+  setMaxTimestamp,
+  setPartitionLeaderEpoch,
+} from "../../records/batch.ts";
+import { AppendCheck, checkFollowerBatches, refused } from "./append_check.ts";
+import type { AppendOptions, AppendRefused, AppendResult } from "./append_result.ts";
+import type { LogConfig } from "../log_config.ts";
+import type { LogContext } from "../log_context.ts";
+import type { LogParts } from "../log_parts.ts";
+import { MAX_RELATIVE_OFFSET } from "../segments/offset_index.ts";
+import type { PartitionLog } from "../partition_log.ts";
+import { mustRoll, RollClock } from "./roll_policy.ts";
+
+export class LogAppender {
+  readonly #context: LogContext;
+  readonly #log: PartitionLog;
+  readonly #parts: LogParts;
+  readonly #check: AppendCheck;
+  readonly #rollClock: RollClock;
+
+  constructor(log: PartitionLog, parts: LogParts) {
+    this.#context = log.context;
+    this.#log = log;
+    this.#parts = parts;
+    this.#check = new AppendCheck(parts.producers, log.config);
+    this.#rollClock = new RollClock(log.context, log.config);
+  }
+
+  /** To be called when the configuration of the log has changed. */
+  useConfig(config: LogConfig): void {
+    this.#check.useConfig(config);
+    this.#rollClock.useConfig(config);
+  }
+
+  /** See {@link PartitionLog.append}. */
+  append(sent: Uint8Array, options: AppendOptions): AppendResult {
+    this.#context.activity.operations++;
+    const { offline } = this.#log;
+    if (offline !== null) return this.#refuseOffline(offline);
+    const check = this.#check;
+    const nowMs = this.#context.clock.wallMs();
+    let cursor = new BatchCursor(sent);
+    const problem = check.run(cursor, options, nowMs);
+    if (problem !== null) return problem;
+    if (check.rewritten !== null) cursor = new BatchCursor(check.rewritten);
+    const records = cursor.bytes;
+    const { duplicate } = check;
+    if (duplicate !== null) {
+      const { lastOffset, offsetDelta, timestampMs } = duplicate;
+      const baseOffset = lastOffset - offsetDelta;
+      return this.#appended({ baseOffset, lastOffset, appendedAtMs: timestampMs, duplicate: true });
+    }
+    const baseOffset = this.#parts.state.logEndOffset;
+    const lastOffset = baseOffset + check.offsetsTaken - 1;
+    const asLogAppendTime = this.#log.config.messageTimestampType === "LogAppendTime";
+    const refusal = this.#refuseTooLarge(records.length) ??
+      this.#makeRoom(records.length, lastOffset, asLogAppendTime ? nowMs : check.maxTimestamp);
+    if (refusal !== null) return refusal;
+    cursor.restart();
+    let offset = baseOffset;
+    while (cursor.next()) {
+      setBaseOffset(records, cursor.at, offset);
+      setPartitionLeaderEpoch(records, cursor.at, options.leaderEpoch);
+      if (asLogAppendTime) {
+        setMaxTimestamp(records, cursor.at, { type: "LogAppendTime", maxTimestampMs: nowMs });
+      }
+      offset += cursor.lastOffsetDelta + 1;
+    }
+    cursor.restart();
+    return this.#write(cursor) ??
+      this.#appended({ baseOffset, lastOffset, appendedAtMs: nowMs, duplicate: false });
+  }
+
+  /** See {@link PartitionLog.appendAsFollower}. */
+  appendAsFollower(records: Uint8Array): AppendResult {
+    this.#context.activity.operations++;
+    const { offline } = this.#log;
+    if (offline !== null) return this.#refuseOffline(offline);
+    const nowMs = this.#context.clock.wallMs();
+    const { state } = this.#parts;
+    const { logEndOffset } = state;
+    if (records.length === 0) {
+      return this.#appended({
+        baseOffset: logEndOffset,
+        lastOffset: logEndOffset - 1,
+        appendedAtMs: nowMs,
+        duplicate: false,
+      });
+    }
+    const checked = checkFollowerBatches(records, logEndOffset);
+    if ("error" in checked) return checked;
+    const { baseOffset, lastOffset, maxTimestamp } = checked;
+    // Compaction may have removed more offsets than a segment can hold: the next one begins behind them.
+    if (lastOffset - logEndOffset > MAX_RELATIVE_OFFSET) state.logEndOffset = baseOffset;
+    const refusal = this.#makeRoom(records.length, lastOffset, maxTimestamp);
+    if (refusal !== null) return refusal;
+    return this.#write(new BatchCursor(records)) ??
+      this.#appended({ baseOffset, lastOffset, appendedAtMs: nowMs, duplicate: false });
+  }
+
+  #refuseOffline(cause: DiskError): AppendRefused {
+    return refused("storage-error", `append to ${this.#log.name}: ${cause.message}`);
+  }
+
+  #appended(
+    of: { baseOffset: number; lastOffset: number; appendedAtMs: number; duplicate: boolean },
+  ): AppendResult {
+    const { baseOffset, lastOffset, appendedAtMs, duplicate } = of;
+    const hasAppendTime = this.#log.config.messageTimestampType === "LogAppendTime";
+    const logAppendTimeMs = hasAppendTime ? appendedAtMs : NO_TIMESTAMP;
+    return {
+      error: null,
+      baseOffset,
+      lastOffset,
+      logAppendTimeMs,
+      logStartOffset: this.#parts.state.logStartOffset,
+      duplicate,
+    };
+  }
+
+  #refuseTooLarge(bytes: number): AppendRefused | null {
+    const { segmentBytes } = this.#log.config;
+    if (bytes <= segmentBytes) return null;
+    return refused(
+      "record-list-too-large",
+      `append ${bytes} bytes: the batch exceeds segment.bytes ${segmentBytes}`,
+    );
+  }
+
+  /** Rolls the active segment when the batches must not go into it. */
+  #makeRoom(bytes: number, lastOffset: number, maxTimestamp: Long): AppendRefused | null {
+    assert(!this.#log.isBusy, "nothing is appended to a log that is closed or being cut");
+    const { active } = this.#parts.segments;
+    try {
+      const { config, segmentBytesLimit } = this.#log;
+      const isFull = active.sizeBytes + bytes > segmentBytesLimit && active.sizeBytes > 0 ||
+        mustRoll(active, config, { bytes, lastOffset });
+      if (isFull || this.#rollClock.isDue(active, maxTimestamp)) this.roll();
+      return null;
+    } catch (error) {
+      return refuseFailure(this.#log, error);
+    }
+  }
+
+  /** See {@link PartitionLog.rollIfOld}. */
+  rollIfOld(): void {
+    if (this.#log.isBusy) return;
+    try {
+      if (this.#rollClock.isOld(this.#parts.segments.active)) this.roll();
+    } catch (error) {
+      refuseFailure(this.#log, error);
+    }
+  }
+
+  /** See {@link PartitionLog.roll}. */
+  roll(): void {
+    const { segments, flusher, producers, state: { logEndOffset } } = this.#parts;
+    const old = segments.active;
+    // Whatever it holds, all batches may have wrong offsets, and two segments cannot begin at the same one.
+    if (logEndOffset === old.baseOffset) return;
+    segments.begin(logEndOffset);
+    old.seal();
+    this.#rollClock.restart();
+    flusher.onFileCreated({ newDirectory: false });
+    flusher.onSealed(old, logEndOffset, producers.encode());
+  }
+
+  /** Writes batches that have their offsets, then brings everything that describes the log up to date. */
+  #write(cursor: BatchCursor): AppendRefused | null {
+    const { segments, tail, producers, epochs, state, flusher } = this.#parts;
+    const records = cursor.bytes;
+    const segment = segments.active;
+    let position = segment.sizeBytes;
+    try {
+      segment.write(records);
+    } catch (error) {
+      return refuseFailure(this.#log, error);
+    }
+    state.clean = false;
+    segments.onWritten(records.length);
+    const isCached = tail.append(records, segment, { position, baseOffset: cursor.baseOffset });
+    while (cursor.next()) {
+      const { baseOffset, lastOffset, partitionLeaderEpoch } = cursor;
+      segment.indexBatch(cursor, position, this.#log.config.indexIntervalBytes);
+      if (isCached) tail.noteBatch(position, lastOffset);
+      if (cursor.producerId >= 0) {
+        const ended = producers.apply(cursor, baseOffset, lastOffset);
+        if (ended?.aborted === true) segment.abortedTxns!.append(producers.toIndexEntry(ended));
+      }
+      if (partitionLeaderEpoch !== epochs.latestEpoch) epochs.learn(partitionLeaderEpoch, baseOffset);
+      position += cursor.sizeBytes;
+      state.logEndOffset = lastOffset + 1;
+    }
+    const { flushMessages } = this.#log.config;
+    if (flushMessages > 1 && state.logEndOffset - flusher.flushedOffset >= flushMessages) {
+      void this.#log.flush();
+    }
+    return null;
+  }
+}
+
+/** Refuses an append after a disk error, and takes the log offline unless the error is temporary. */
+export function refuseFailure(log: PartitionLog, error: unknown): AppendRefused {
+  if (!(error instanceof DiskError)) throw error;
+  // Reads work while the disk is full, and appends work again when there is space; the same when no file can be
+  // opened.
+  if (error.isPassing) {
+    return refused("no-space", error.message);
+  }
+  log.fail(error);
+  return refused("storage-error", error.message);
+}

@@ -1,0 +1,242 @@
+/**
+ * Checks the records inside a batch that a client sent, as Kafka's leaders do: a right checksum says only that they
+ * came as they were sent. Wrong fields in the header of valid records are corrected.
+ */
+
+import { messageOf } from "../../core/errors.ts";
+import { addLongs, type Long, toNumber } from "../../core/bytes/long.ts";
+import { runSteps, type Work } from "../../core/work/runner.ts";
+import { finish } from "../../core/work/steps.ts";
+import { BATCH_HEADER_BYTES, type BatchView, NO_TIMESTAMP, setMaxTimestamp } from "../../records/batch.ts";
+import { AT_ONCE_BYTES, decompress, discard, isTooLarge } from "../../records/compression/codec.ts";
+import { compressionOf } from "../../records/record.ts";
+import { eachRecord, type PassedRecord, RecordWalk } from "../../records/record_walk.ts";
+import { rewriteBatch } from "../../records/rewrite_batch.ts";
+import type { AppendError, AppendRefused, RefusedRecord, SoundRecords } from "./append_result.ts";
+import type { LogConfig } from "../log_config.ts";
+
+/** How many wrong records an answer names: it should not outgrow the request by much. */
+export const MAX_NAMED = 10_000;
+/** Records that take more than {@link AT_ONCE_BYTES} are decompressed and checked before the append. */
+export const NEEDS_SLICES: AppendRefused = {
+  error: "needs-slices",
+  message:
+    `append: the records exceed ${AT_ONCE_BYTES} bytes when decompressed, too much to process synchronously`,
+};
+/** How many records are checked in a step: at most a millisecond's work. */
+const RECORDS_AT_ONCE = 16_384;
+
+/**
+ * Checks the records of `batch`, which take `payload` decompressed, before the append, while others have their turns.
+ */
+export async function checkInSlices(
+  batch: BatchView,
+  payload: Uint8Array,
+  { config, nowMs, ...work }: Work & { readonly config: LogConfig; readonly nowMs: number },
+): Promise<SoundRecords | AppendRefused> {
+  const sent = new SentRecords();
+  return await runSteps(sent.checkInSteps(payload, { batch, config, nowMs }), work) ?? sent;
+}
+
+export class SentRecords implements SoundRecords {
+  rewritten: Uint8Array | null = null;
+  maxTimestamp: Long = NO_TIMESTAMP;
+  readonly #walk = new RecordWalk();
+
+  /**
+   * Checks the records of a batch whose header and checksum are sound; null when they may be appended. Where they take
+   * too long for that it says "needs-slices".
+   */
+  check(batch: BatchView, config: LogConfig, nowMs: number): AppendRefused | null {
+    const wanted = { batch, config, nowMs };
+    const { bytes, compressionId } = batch;
+    const recordsAt = batch.at + BATCH_HEADER_BYTES;
+    const mostBytes = config.maxDecompressedBatchBytes;
+    // For a few records, a view of them would cost more than the walk over them.
+    if (
+      compressionId === 0 && bytes.length - recordsAt <= mostBytes &&
+      batch.at + batch.sizeBytes === bytes.length
+    ) return this.#checkNow(bytes, recordsAt, wanted);
+    const sent = batch.payload;
+    const atOnceBytes = compressionId === 0 ? mostBytes : Math.min(mostBytes, AT_ONCE_BYTES);
+    let payload: Uint8Array;
+    try {
+      payload = decompress(compressionOf(batch), sent, atOnceBytes);
+    } catch (error) {
+      return atOnceBytes < mostBytes && isTooLarge(error)
+        ? NEEDS_SLICES
+        : decompressionRefusal(error, mostBytes);
+    }
+    const refusal = this.#checkNow(payload, 0, wanted);
+    discard(payload, sent);
+    return refusal;
+  }
+
+  /**
+   * Checks the records that `bytes` hold from `from` on, like {@link checkInSteps} but without steps: a generator costs
+   * more than the check of a few records.
+   */
+  #checkNow(bytes: Uint8Array, from: number, wanted: Wanted): AppendRefused | null {
+    this.#walk.begin(from);
+    const refusal = this.#pass(bytes, wanted.batch.recordsCount, wanted) ??
+      (this.#areUsual(bytes, wanted) ? null : finish(refuseRecords(bytes.subarray(from), wanted)));
+    if (refusal === null) this.#accept(bytes, from, wanted);
+    return refusal;
+  }
+
+  /** Checks the records in `payload` in steps. */
+  *checkInSteps(payload: Uint8Array, wanted: Wanted): Generator<void, AppendRefused | null> {
+    const { recordsCount } = wanted.batch;
+    this.#walk.begin(0);
+    let count = 0;
+    do {
+      if (count > 0) yield;
+      count = Math.min(recordsCount, count + RECORDS_AT_ONCE);
+      const malformed = this.#pass(payload, count, wanted);
+      if (malformed !== null) return malformed;
+    } while (count < recordsCount);
+    const refusal = this.#areUsual(payload, wanted) ? null : yield* refuseRecords(payload, wanted);
+    if (refusal === null) this.#accept(payload, 0, wanted);
+    return refusal;
+  }
+
+  /** Validates the form of the next records, until `count` have passed. */
+  #pass(bytes: Uint8Array, count: number, { batch }: Wanted): AppendRefused | null {
+    const walk = this.#walk;
+    try {
+      const isSound = walk.pass(bytes, count) && (count < batch.recordsCount || walk.end(bytes));
+      return isSound ? null : invalid("append: the records do not match their batch header");
+    } catch (error) {
+      return invalid(`append: ${messageOf(error)}`);
+    }
+  }
+
+  /** Whether all records may be appended; false where {@link refuseRecords} has to tell. */
+  #areUsual(bytes: Uint8Array, { batch, config, nowMs }: Wanted): boolean {
+    const { hasKeys, minTimestampDelta, maxTimestampDelta } = this.#walk;
+    const { baseTimestamp } = batch;
+    return (batch.compressionId === 0 || bytes.length <= config.maxDecompressedMessageBytes) &&
+      (hasKeys || !config.cleanupCompact) && batch.timestampType === "CreateTime" &&
+      isAllowed(addLongs(baseTimestamp, minTimestampDelta), config, nowMs) &&
+      isAllowed(addLongs(baseTimestamp, maxTimestampDelta), config, nowMs);
+  }
+
+  #accept(bytes: Uint8Array, from: number, { batch }: Wanted): void {
+    const { isDense, maxTimestampDelta } = this.#walk;
+    // With LogAppendTime all records of a batch have the same time.
+    const isFixed = batch.timestampType === "LogAppendTime";
+    const most = isFixed ? batch.maxTimestamp : addLongs(batch.baseTimestamp, maxTimestampDelta);
+    this.maxTimestamp = most > NO_TIMESTAMP ? most : NO_TIMESTAMP;
+    this.rewritten = null;
+    if (isDense) mendTimestamps(batch, this.maxTimestamp);
+    else {
+      const compression = compressionOf(batch);
+      this.rewritten = rewriteBatch(batch, bytes.subarray(from), { compression });
+    }
+  }
+}
+
+/**
+ * Some clients leave the largest timestamp out, Go's before 2025 among them: retention would take the records for old
+ * ones.
+ */
+function mendTimestamps(batch: BatchView, maxTimestampMs: Long): void {
+  if (batch.maxTimestamp === maxTimestampMs && batch.timestampType === "CreateTime") return;
+  setMaxTimestamp(batch.bytes, batch.at, { type: "CreateTime", maxTimestampMs });
+}
+
+/** Whether a timestamp is within the topic's limits, or not there, or of no interest. */
+function isAllowed(timestamp: Long, config: LogConfig, nowMs: number): boolean {
+  if (config.messageTimestampType === "LogAppendTime" || timestamp === NO_TIMESTAMP) return true;
+  const timeMs = toNumber(timestamp);
+  return timeMs - nowMs <= config.messageTimestampAfterMaxMs &&
+    nowMs - timeMs <= config.messageTimestampBeforeMaxMs;
+}
+
+/** The limits and facts that the records are checked against. */
+interface Wanted {
+  readonly batch: BatchView;
+  readonly config: LogConfig;
+  readonly nowMs: number;
+}
+
+/** Names the records that may not be appended (KIP-467); null when all may. */
+function* refuseRecords(payload: Uint8Array, wanted: Wanted): Generator<void, AppendRefused | null> {
+  const { batch, config } = wanted;
+  const refusal = yield* checkSizes(payload, batch, config.maxDecompressedMessageBytes);
+  if (refusal !== null) return refusal;
+  const found: RefusedRecord[] = [];
+  let error: AppendError = "invalid-record";
+  for (const record of eachRecord(payload, batch.recordsCount)) {
+    if (endsStep(record)) yield;
+    const isKeyMissing = config.cleanupCompact && !record.hasKey;
+    const message = isKeyMissing
+      ? "a compacted topic requires a key in every record"
+      : wrongTimestamp(record, wanted);
+    if (message === null) continue;
+    if (!isKeyMissing) error = "invalid-timestamp";
+    found.push({ index: record.index, message });
+    if (found.length === MAX_NAMED) break;
+  }
+  return found.length === 0 ? null : refuseNamed(found, error);
+}
+
+/** Refuses a batch because of some of its records. */
+export function refuseNamed(records: readonly RefusedRecord[], error: AppendError): AppendRefused {
+  const [first] = records;
+  const message = `append: ${records.length} records were rejected; record ${first!.index}: ${
+    first!.message
+  }`;
+  return { error, message, records };
+}
+
+function wrongTimestamp(record: PassedRecord, { batch, config, nowMs }: Wanted): string | null {
+  const isFixed = batch.timestampType === "LogAppendTime";
+  const timestamp = isFixed ? batch.maxTimestamp : addLongs(batch.baseTimestamp, record.timestampDelta);
+  if (isFixed && (config.messageTimestampType === "LogAppendTime" || timestamp === NO_TIMESTAMP)) {
+    return "only the broker may set the log append time";
+  }
+  if (isAllowed(timestamp, config, nowMs)) return null;
+  const { messageTimestampBeforeMaxMs: before, messageTimestampAfterMaxMs: after } = config;
+  return `timestamp ${timestamp} is out of range; expected at most ${before} ms before and ${after} ms ` +
+    `after ${nowMs}`;
+}
+
+/** Whether enough records were checked for one step. */
+function endsStep({ index }: PassedRecord): boolean {
+  return index % RECORDS_AT_ONCE === RECORDS_AT_ONCE - 1;
+}
+
+/** The producer's error when its records could not be decompressed into `maxBytes`. */
+export function decompressionRefusal(error: unknown, maxBytes: number): AppendRefused {
+  return isTooLarge(error) ? tooLarge(maxBytes) : invalid(`append: ${messageOf(error)}`);
+}
+
+/** After this error a producer sends fewer records at once. */
+function tooLarge(maxBytes: number): AppendRefused {
+  const message =
+    `append: the records exceed ${maxBytes} bytes when decompressed (max.decompressed.batch.bytes)`;
+  return { error: "message-too-large", message };
+}
+
+/** Names the first record of a compressed batch that takes more than `maxBytes`; null when there is none. */
+function* checkSizes(
+  payload: Uint8Array,
+  batch: BatchView,
+  maxBytes: number,
+): Generator<void, AppendRefused | null> {
+  if (payload.length <= maxBytes || batch.compressionId === 0) return null;
+  for (const record of eachRecord(payload, batch.recordsCount)) {
+    const { index, sizeBytes } = record;
+    if (endsStep(record)) yield;
+    if (sizeBytes <= maxBytes) continue;
+    const message =
+      `${sizeBytes} bytes decompressed, expected at most ${maxBytes} (max.decompressed.message.bytes)`;
+    return { ...invalid(`append: record ${index} has ${message}`), records: [{ index, message }] };
+  }
+  return null;
+}
+
+function invalid(message: string): AppendRefused {
+  return { error: "invalid-record", message };
+}

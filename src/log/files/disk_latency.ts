@@ -1,0 +1,38 @@
+/**
+ * Measures how long the disk of a data directory takes to sync, with syncs that happen anyway: flushed logs, and
+ * checkpoint files, which change every few seconds while records are written.
+ */
+
+import type { Clock } from "../../platform/platform.ts";
+
+export class DiskLatency {
+  readonly #clock: Clock;
+  /** The start times of the syncs in progress. */
+  readonly #begun = new Set<{ readonly atMs: number }>();
+  #longestMs = 0;
+
+  constructor(clock: Clock) {
+    this.#clock = clock;
+  }
+
+  /** Measures a sync. */
+  async time(sync: Promise<void>): Promise<void> {
+    const begun = { atMs: this.#clock.monotonicMs() };
+    this.#begun.add(begun);
+    try {
+      await sync;
+    } finally {
+      this.#begun.delete(begun);
+      this.#longestMs = Math.max(this.#longestMs, this.#clock.monotonicMs() - begun.atMs);
+    }
+  }
+
+  /** The longest sync since the last call, including running ones, in milliseconds. */
+  takeLongest(): number {
+    const nowMs = this.#clock.monotonicMs();
+    let longestMs = this.#longestMs;
+    for (const { atMs } of this.#begun) longestMs = Math.max(longestMs, nowMs - atMs);
+    this.#longestMs = 0;
+    return longestMs;
+  }
+}

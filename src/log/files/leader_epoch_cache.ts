@@ -1,0 +1,177 @@
+/**
+ * The first offset of each leader epoch of a log (KIP-101, KIP-279), stored in `leader-epoch-checkpoint`. Followers
+ * ask for it to find where their logs diverge from their leader's.
+ */
+
+import { assert } from "../../core/assert.ts";
+import { checkpointNumber, decodeCheckpoint, encodeCheckpoint } from "./checkpoint_file.ts";
+
+/** An epoch and the offset of its first record. */
+export interface EpochEntry {
+  readonly epoch: number;
+  readonly startOffset: number;
+}
+
+/** Where an epoch ends. */
+export interface EpochEnd {
+  readonly epoch: number;
+  readonly endOffset: number;
+}
+
+/** The result for an unknown epoch. */
+const UNKNOWN_EPOCH_END: EpochEnd = { epoch: -1, endOffset: -1 };
+
+/** The read-only view of the epochs, for all parts except the log itself. */
+export type KnownEpochs = Pick<LeaderEpochCache, "entries" | "latestEpoch" | "endOffsetFor" | "epochAt">;
+
+export class LeaderEpochCache {
+  /** Ascending in both. */
+  #entries: EpochEntry[];
+  /** The entries in the file. */
+  #saved: readonly EpochEntry[];
+
+  constructor(entries: readonly EpochEntry[] = []) {
+    this.#entries = [...entries];
+    this.#saved = entries;
+  }
+
+  /** To be called when entries are written to the file, by default the current ones. */
+  noteSaved(entries: readonly EpochEntry[] = this.#entries.slice()): void {
+    this.#saved = entries;
+  }
+
+  /**
+   * Whether the file has other entries. With `logEndOffset`, epochs without records do not count: they are dropped when
+   * the log is opened.
+   */
+  isUnsaved(logEndOffset = Infinity): boolean {
+    const written = (entries: readonly EpochEntry[]) =>
+      entries.filter(({ startOffset }) => startOffset < logEndOffset);
+    const [now, saved] = [written(this.#entries), written(this.#saved)];
+    return now.length !== saved.length ||
+      now.some(({ epoch, startOffset }, index) =>
+        epoch !== saved[index]!.epoch || startOffset !== saved[index]!.startOffset
+      );
+  }
+
+  get entries(): readonly EpochEntry[] {
+    return this.#entries;
+  }
+
+  /** The latest epoch, -1 when there is none. */
+  get latestEpoch(): number {
+    return this.#entries.at(-1)?.epoch ?? -1;
+  }
+
+  /** The oldest epoch, -1 when there is none. */
+  get earliestEpoch(): number {
+    return this.#entries[0]?.epoch ?? -1;
+  }
+
+  /**
+   * Notes that `epoch` begins at `startOffset`. It replaces entries that contradict it: those of a later or the same
+   * epoch, or that begin at or behind that offset, unless the same epoch is already known to begin earlier.
+   */
+  assign(epoch: number, startOffset: number): void {
+    assert(epoch >= 0 && startOffset >= 0, "an epoch and its start are not negative");
+    const last = this.#entries.at(-1);
+    if (last !== undefined && last.epoch === epoch && last.startOffset <= startOffset) return;
+    while (
+      (this.#entries.at(-1)?.epoch ?? -1) >= epoch || (this.#entries.at(-1)?.startOffset ?? -1) >= startOffset
+    ) {
+      this.#entries.pop();
+    }
+    this.#entries.push({ epoch, startOffset });
+  }
+
+  /**
+   * Learns the epoch of a batch that lies behind all others. Where epochs go back, as in a log that was given to another
+   * cluster, they cannot tell any more what lies before, which is forgotten.
+   */
+  learn(epoch: number, baseOffset: number): void {
+    if (epoch < 0 || epoch === this.latestEpoch) return;
+    if (epoch < this.latestEpoch) this.clear();
+    this.assign(epoch, baseOffset);
+  }
+
+  /** Records the epoch of some batches inside the log, unless it is later than the epochs behind them. */
+  correct({ epoch, from, to }: { readonly epoch: number; readonly from: number; readonly to: number }): void {
+    const following = { epoch: this.epochAt(to), startOffset: to };
+    const later = this.#entries.filter(({ startOffset }) => startOffset > to);
+    if (epoch < 0 || later.some((one) => one.epoch < epoch)) return;
+    this.truncateFromEnd(from);
+    this.learn(epoch, from);
+    for (const one of [following, ...later]) if (one.epoch > epoch) this.assign(one.epoch, one.startOffset);
+  }
+
+  /**
+   * Adds entries before the known ones, unless they are newer. An epoch that is in both begins where the added entry
+   * says.
+   */
+  prepend(entries: readonly EpochEntry[]): void {
+    const known = this.#entries;
+    const last = entries.at(-1);
+    if (last === undefined || last.epoch > (known[0]?.epoch ?? Infinity)) return;
+    this.#entries = [...entries, ...(last.epoch === known[0]?.epoch ? known.slice(1) : known)];
+  }
+
+  /**
+   * The largest epoch at or below `requestedEpoch` that the log knows, and the offset behind its last record. The
+   * latest epoch ends where the log ends.
+   */
+  endOffsetFor(requestedEpoch: number, logEndOffset: number): EpochEnd {
+    const entries = this.#entries;
+    const last = entries.at(-1);
+    if (requestedEpoch < 0 || last === undefined) return UNKNOWN_EPOCH_END;
+    if (requestedEpoch === last.epoch) return { epoch: last.epoch, endOffset: logEndOffset };
+    if (requestedEpoch > last.epoch) return UNKNOWN_EPOCH_END;
+    let next = entries.length - 1;
+    while (next > 0 && entries[next - 1]!.epoch > requestedEpoch) next--;
+    // An epoch that is older than all known ones ends where the oldest known epoch begins.
+    const epoch = next === 0 ? requestedEpoch : entries[next - 1]!.epoch;
+    return { epoch, endOffset: entries[next]!.startOffset };
+  }
+
+  /** The epoch of the record at `offset`, -1 when unknown. */
+  epochAt(offset: number): number {
+    for (let index = this.#entries.length - 1; index >= 0; index--) {
+      if (this.#entries[index]!.startOffset <= offset) return this.#entries[index]!.epoch;
+    }
+    return -1;
+  }
+
+  /** Drops what begins at or behind `endOffset`. */
+  truncateFromEnd(endOffset: number): void {
+    while ((this.#entries.at(-1)?.startOffset ?? -1) >= endOffset) this.#entries.pop();
+  }
+
+  /** Drops what ends at or before `startOffset`; the epoch that holds it begins there now. */
+  truncateFromStart(startOffset: number): void {
+    const entries = this.#entries;
+    let dropped = 0;
+    while (dropped < entries.length && entries[dropped]!.startOffset < startOffset) dropped++;
+    if (dropped === 0) return;
+    const holder = entries[dropped - 1]!;
+    entries.splice(0, dropped);
+    if (entries[0]?.startOffset !== startOffset) entries.unshift({ epoch: holder.epoch, startOffset });
+  }
+
+  clear(): void {
+    this.#entries = [];
+  }
+
+  /** The content of the checkpoint file. */
+  encode(): Uint8Array {
+    return encodeCheckpoint(this.#entries.map((entry) => `${entry.epoch} ${entry.startOffset}`));
+  }
+
+  /** Reads the content of the checkpoint file. Throws DecodeError when it is damaged. */
+  static decode(bytes: Uint8Array): LeaderEpochCache {
+    const cache = new LeaderEpochCache();
+    for (const [epoch, startOffset] of decodeCheckpoint(bytes, 2)) {
+      cache.assign(checkpointNumber(epoch), checkpointNumber(startOffset));
+    }
+    cache.noteSaved();
+    return cache;
+  }
+}

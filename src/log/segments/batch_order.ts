@@ -1,0 +1,70 @@
+/**
+ * Detects batches with wrong offsets. No checksum covers a batch's first offset, so a disk may change it unnoticed,
+ * and there are logs in which offsets go back (KAFKA-3919). Such a batch stays on the disk, and all readers skip it.
+ */
+
+import type { BatchView } from "../../records/batch.ts";
+
+/** The offsets of a batch. How many it takes is covered by its checksum. */
+export type BatchOffsets = Pick<BatchView, "baseOffset" | "lastOffset" | "lastOffsetDelta" | "isWrapper">;
+
+/** Offsets that no batch has so far. */
+export interface OffsetGap {
+  /** Where the batches before end. */
+  readonly from: number;
+  /** The first offset that is another's. */
+  readonly to: number;
+}
+
+/**
+ * The first offset of a batch that follows the offset `from`. A compressed message of magic 0 or 1 names only the
+ * last offset of its messages, so it is assumed to leave no gap.
+ */
+export function firstOffsetOf({ baseOffset, isWrapper }: BatchOffsets, from: number): number {
+  return isWrapper ? Math.min(baseOffset, from) : baseOffset;
+}
+
+/**
+ * Whether a batch is out of place between those before it and the end of its segment. `followingOffset` is where the
+ * batch behind it begins, null when there is none; it matters only for a batch that leaves a gap.
+ */
+export function isMisplaced(
+  batch: BatchOffsets,
+  { from, to }: OffsetGap,
+  followingOffset: number | null,
+): boolean {
+  const { baseOffset, lastOffset, lastOffsetDelta } = batch;
+  if (baseOffset < from || lastOffsetDelta < 0 || lastOffset >= to) return true;
+  if (firstOffsetOf(batch, from) === from) return false;
+  // The next batch begins in the gap and leaves room for this one: only the offset of this one can be wrong.
+  return followingOffset !== null && followingOffset <= lastOffset &&
+    lastOffsetDelta < followingOffset - from;
+}
+
+/** The misplaced batches since the last one in place, until it shows whether offsets are missing where they lie. */
+export class MisplacedBatches {
+  #smallestDelta = Infinity;
+  /** The offsets in their headers. */
+  #baseOffset = Infinity;
+  #lastOffset = -Infinity;
+
+  add({ baseOffset, lastOffset, lastOffsetDelta }: BatchOffsets): void {
+    this.#smallestDelta = Math.min(this.#smallestDelta, lastOffsetDelta);
+    this.#baseOffset = Math.min(this.#baseOffset, baseOffset);
+    this.#lastOffset = Math.max(this.#lastOffset, lastOffset);
+  }
+
+  /** The offset after all offsets in their headers. */
+  get endOffset(): number {
+    return this.#lastOffset + 1;
+  }
+
+  /** Whether one of them has, or should have, offsets that are missing in `gap`. Forgets them. */
+  mayFill({ from, to }: OffsetGap): boolean {
+    const hasRoom = this.#smallestDelta < to - from;
+    const hasSome = from < to && this.#baseOffset < to && this.#lastOffset >= from;
+    this.#smallestDelta = this.#baseOffset = Infinity;
+    this.#lastOffset = -Infinity;
+    return hasRoom || hasSome;
+  }
+}

@@ -1,0 +1,299 @@
+/** The segments of a log: an ascending list of which the last is written. */
+
+import { assert } from "../../core/assert.ts";
+import { runSteps } from "../../core/work/runner.ts";
+import { partitionPoint } from "../../core/collections/lists.ts";
+import { DiskError } from "../../platform/disk.ts";
+import { DELETED_SUFFIX, LOG_SUFFIX } from "../files/file_names.ts";
+import { PIECE_BYTES, shrinkGradually } from "../retention/gradual_removal.ts";
+import type { LogContext } from "../log_context.ts";
+import { baseName } from "../files/paths.ts";
+import { removeSnapshots } from "../recovery/producer_replay.ts";
+import { ABORTED_LAST, Segment, type SegmentIndexes } from "./segment.ts";
+import { rebuildIndexes } from "../recovery/segment_rebuild.ts";
+
+/** How many segments are removed before other work runs. */
+export const REMOVED_AT_ONCE = 32;
+
+/** The view of segments for all parts except the log itself: they can be read, and their indexes loaded. */
+export type SegmentList = Omit<
+  LogSegments,
+  "onWritten" | "begin" | "cutActive" | "remove" | "replace" | "removeBefore" | "close" | "beforeRemoval"
+>;
+
+export class LogSegments {
+  readonly directory: string;
+  /** Records that segments were removed, before their files go. Throws DiskError. */
+  beforeRemoval: () => Promise<void> = () => Promise.resolve();
+  readonly #context: LogContext;
+  #list: Segment[];
+  #sizeBytes = 0;
+  /** Running index builds, so that concurrent readers share one. */
+  readonly #building = new Map<Segment, Promise<SegmentIndexes>>();
+  /** Segments whose files are still to be removed. */
+  readonly #removed = new Set<Segment>();
+  /**
+   * The last removed segment for each base offset: the files with these names are its own, and not those of earlier
+   * ones.
+   */
+  readonly #lastRemoved = new Map<number, Segment>();
+  /** The last snapshot of removed segments stays until the next ones go: newer ones may not be written yet. */
+  #lastSnapshot: number[] = [];
+  /** The removal of files, one after the other, however many are due at once. */
+  #removal: Promise<void> = Promise.resolve();
+
+  constructor(context: LogContext, directory: string, segments: readonly Segment[]) {
+    this.#context = context;
+    this.directory = directory;
+    this.#list = [...segments];
+    for (const segment of segments) this.#sizeBytes += segment.sizeBytes;
+  }
+
+  /** Oldest first. */
+  get list(): readonly Segment[] {
+    return this.#list;
+  }
+  get count(): number {
+    return this.#list.length;
+  }
+  /** The number of segments whose files are still to be removed. */
+  get removedCount(): number {
+    return this.#removed.size;
+  }
+  /** The segment that is written. */
+  get active(): Segment {
+    return this.#list[this.#list.length - 1]!;
+  }
+  get first(): Segment {
+    return this.#list[0]!;
+  }
+  /** The size of all segments in bytes, without their indexes. */
+  get sizeBytes(): number {
+    return this.#sizeBytes;
+  }
+
+  /** Notes that the active segment has grown. */
+  onWritten(bytes: number): void {
+    this.#sizeBytes += bytes;
+  }
+
+  /** The number of the segment that begins at or before `offset`; 0 when none does. */
+  indexOf(offset: number): number {
+    const begun = partitionPoint(this.#list.length, (index) => this.#list[index]!.baseOffset <= offset);
+    return Math.max(0, begun - 1);
+  }
+
+  /** The segment that begins behind the beginning of `segment`, which may be out of the log by now, or undefined. */
+  after(segment: Segment): Segment | undefined {
+    const at = this.indexOf(segment.baseOffset);
+    const found = this.#list[at];
+    return found !== undefined && found.baseOffset > segment.baseOffset ? found : this.#list[at + 1];
+  }
+
+  /** Creates an empty segment and its file, and makes it the active one. Throws DiskError; then nothing has changed. */
+  begin(baseOffset: number): Segment {
+    assert(this.#list.length === 0 || baseOffset > this.active.baseOffset, "segments ascend");
+    const segment = createSegment(this.#context, this.directory, baseOffset);
+    this.#list.push(segment);
+    return segment;
+  }
+
+  /**
+   * The indexes of `segment`, loaded or built if need be. Others may push them out of its memory before the caller goes on.
+   * Throws DiskError.
+   */
+  async ensureIndexes(segment: Segment, indexIntervalBytes: number): Promise<SegmentIndexes> {
+    const building = this.#building.get(segment);
+    if (building !== undefined) return await building;
+    if (segment.indexes !== null || segment.loadIndexes()) return segment.indexes!;
+    return await this.rebuildIndexes(segment, indexIntervalBytes);
+  }
+
+  /** Resolves when the indexes of `segment` are built; its largest timestamp is unknown until then. */
+  async whenBuilt(segment: Segment): Promise<void> {
+    await this.#building.get(segment);
+  }
+
+  /** Builds missing or invalid indexes of `segment` from its batches. Throws DiskError. */
+  async rebuildIndexes(segment: Segment, indexIntervalBytes: number): Promise<SegmentIndexes> {
+    const building = this.#building.get(segment);
+    if (building !== undefined) return await building;
+    const mine = this.#build(segment, indexIntervalBytes).finally(() => this.#building.delete(segment));
+    this.#building.set(segment, mine);
+    return await mine;
+  }
+
+  async #build(segment: Segment, indexIntervalBytes: number): Promise<SegmentIndexes> {
+    segment.pins++;
+    try {
+      const steps = rebuildIndexes(segment, indexIntervalBytes, this.after(segment)?.baseOffset);
+      await runSteps(steps, { loop: this.#context, what: "log: indexes" });
+      const indexes = segment.indexes!;
+      const message = `rebuilt the indexes of ${segment.path(LOG_SUFFIX)}`;
+      this.#context.report({ kind: "rebuilt", log: baseName(this.directory), message });
+      segment.indexesBuilt = !segment.sealed || segment.deleted || await isSaved(segment);
+      return indexes;
+    } catch (error) {
+      // They may lack the newest records.
+      segment.indexes = null;
+      segment.maxTimestamp = NaN;
+      throw error;
+    } finally {
+      segment.pins--;
+    }
+  }
+
+  /** Cuts the active segment's file. Throws DiskError. */
+  cutActive(sizeBytes: number): void {
+    this.#sizeBytes -= this.active.sizeBytes - sizeBytes;
+    this.active.truncate(sizeBytes);
+  }
+
+  /**
+   * Removes segments from the log: their files are renamed at once and deleted after `delayMs`, so that current reads
+   * can end. Throws DiskError.
+   */
+  remove(segments: readonly Segment[], delayMs: number): void {
+    const gone = new Set<Segment>();
+    try {
+      for (const segment of segments) {
+        segment.rename(DELETED_SUFFIX, ABORTED_LAST);
+        gone.add(segment);
+        this.#sizeBytes -= segment.sizeBytes;
+      }
+    } finally {
+      this.#list = this.#list.filter((segment) => !gone.has(segment));
+    }
+    this.#removeLater(segments, delayMs);
+  }
+
+  /** Removes the files of segments that are not part of the log any more. */
+  #removeLater(segments: readonly Segment[], delayMs: number): void {
+    if (segments.length === 0) return;
+    for (const segment of segments) {
+      this.#removed.add(segment);
+      this.#lastRemoved.set(segment.baseOffset, segment);
+    }
+    this.#context.timers.after(delayMs, () => {
+      this.#removal = this.#removal.then(() => this.#removeFiles(segments));
+    });
+  }
+
+  async #removeFiles(segments: readonly Segment[]): Promise<void> {
+    if (!await this.#isRemovalDurable(segments)) return;
+    for (const segment of segments) {
+      // The files may belong to a later segment with the same base offset, which readers may still use.
+      const hasNames = () => this.#lastRemoved.get(segment.baseOffset) === segment;
+      try {
+        if (segment.sizeBytes > PIECE_BYTES && hasNames()) {
+          await shrinkGradually(this.#context, segment.path(LOG_SUFFIX), hasNames);
+        }
+        segment.close();
+        this.#removed.delete(segment);
+        if (!hasNames()) continue;
+        this.#lastRemoved.delete(segment.baseOffset);
+        await segment.removeFilesAside();
+      } catch (error) {
+        // Files that cannot be removed now are removed when the log is next opened.
+        if (!(error instanceof DiskError)) throw error;
+      }
+    }
+  }
+
+  async #isRemovalDurable(segments: readonly Segment[]): Promise<boolean> {
+    try {
+      await this.beforeRemoval();
+      // After a power cut a partly deleted file must not have its old name, or recovery would truncate the log there.
+      if (segments.some(({ sizeBytes }) => sizeBytes > PIECE_BYTES)) {
+        await this.#context.disk.syncDirectory(this.directory);
+      }
+      return true;
+    } catch (error) {
+      // What the disk does not let go now is removed when the log is next opened.
+      if (!(error instanceof DiskError)) throw error;
+      return false;
+    }
+  }
+
+  /**
+   * Puts a compacted segment, whose files are named `.swap`, in the place of some neighbours, which get the names of
+   * removed ones. Throws DiskError; then nothing has changed.
+   */
+  replace(old: readonly Segment[], compacted: Segment, delayMs: number): void {
+    const at = this.#list.indexOf(old[0]!);
+    assert(at >= 0 && this.#list[at + old.length - 1] === old.at(-1), "segments are replaced where they are");
+    const marked: Segment[] = [];
+    try {
+      for (const segment of old) {
+        segment.rename(DELETED_SUFFIX);
+        marked.push(segment);
+      }
+    } catch (error) {
+      for (const segment of marked) segment.rename("");
+      throw error;
+    }
+    this.#list = [...this.#list.slice(0, at), compacted, ...this.#list.slice(at + old.length)];
+    this.#sizeBytes += compacted.sizeBytes - old.reduce((sum, segment) => sum + segment.sizeBytes, 0);
+    this.#removeLater(old, delayMs);
+  }
+
+  /**
+   * Removes the segments that end at or before `offset()`, and the snapshots of producers that were made where they
+   * begin, some with each step: it may be thousands, and each costs several calls to the disk. Throws DiskError.
+   */
+  *removeBefore(offset: () => number, delayMs: number): Generator<void> {
+    for (let gone = this.#firstBefore(offset()); gone.length > 0; gone = this.#firstBefore(offset())) {
+      this.remove(gone, delayMs);
+      const snapshots = [...this.#lastSnapshot, ...gone.map(({ baseOffset }) => baseOffset)];
+      this.#lastSnapshot = snapshots.splice(-1);
+      removeSnapshots(this.#context, this.directory, snapshots);
+      yield;
+    }
+  }
+
+  /** A few of the segments that end at or before `offset`, the oldest. */
+  #firstBefore(offset: number): Segment[] {
+    let count = 0;
+    while (
+      count < REMOVED_AT_ONCE && count + 1 < this.#list.length && this.#list[count + 1]!.baseOffset <= offset
+    ) {
+      count++;
+    }
+    return this.#list.slice(0, count);
+  }
+
+  /** Closes all files. The next opening removes the files of removed segments. */
+  close(): void {
+    for (const segment of this.#list) segment.close();
+    for (const segment of this.#removed) segment.close();
+    this.#removed.clear();
+    this.#lastRemoved.clear();
+  }
+}
+
+/**
+ * Writes indexes that were built. False when there is no room for them: they are in memory, and are built again when
+ * they have left it. Throws DiskError.
+ */
+export async function isSaved(segment: Segment): Promise<boolean> {
+  try {
+    await segment.replaceIndexes();
+    return true;
+  } catch (error) {
+    if (error instanceof DiskError && error.isPassing) return false;
+    throw error;
+  }
+}
+
+/** Creates an empty segment and its file. Throws DiskError. */
+export function createSegment(context: LogContext, directory: string, baseOffset: number): Segment {
+  const segment = new Segment({ ...context, directory }, {
+    baseOffset,
+    sizeBytes: 0,
+    createdMs: context.clock.monotonicMs(),
+  });
+  segment.resetIndexes();
+  // A file may be left from a log that was cut back.
+  if (segment.file().size > 0) segment.file().truncate(0);
+  return segment;
+}

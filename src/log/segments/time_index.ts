@@ -1,0 +1,107 @@
+/**
+ * The sparse index of a segment from timestamp to offset, in Kafka's `.timeindex` format (KIP-33): entries of an
+ * int64 timestamp in milliseconds and an int32 offset relative to the segment's base offset. An entry says that
+ * no record up to and including its offset has a larger timestamp.
+ */
+
+import { assert } from "../../core/assert.ts";
+import { ByteReader, ByteWriter } from "../../core/bytes/bytes.ts";
+import { partitionPoint } from "../../core/collections/lists.ts";
+import type { Long } from "../../core/bytes/long.ts";
+import { NO_TIMESTAMP } from "../../records/batch.ts";
+
+/** The size of an entry in the file. */
+export const TIME_INDEX_ENTRY_BYTES = 12;
+
+export class TimeIndex {
+  readonly baseOffset: number;
+  /** Ascending. As an array of numbers it takes no more than one of 64-bit integers, and no bigint is made. */
+  readonly #timestamps: Long[] = [];
+  /** Relative to the base offset. */
+  readonly #offsets: number[] = [];
+
+  constructor(baseOffset: number) {
+    this.baseOffset = baseOffset;
+  }
+
+  get count(): number {
+    return this.#timestamps.length;
+  }
+
+  get sizeBytes(): number {
+    return this.count * TIME_INDEX_ENTRY_BYTES;
+  }
+
+  get memoryBytes(): number {
+    return this.count * 16;
+  }
+
+  timestampAt(entry: number): Long {
+    return this.#timestamps[entry]!;
+  }
+
+  offsetAt(entry: number): number {
+    return this.baseOffset + this.#offsets[entry]!;
+  }
+
+  /** The timestamp of the last entry, -1 when there is none. */
+  get lastTimestamp(): Long {
+    return this.count === 0 ? NO_TIMESTAMP : this.timestampAt(this.count - 1);
+  }
+
+  /** The offset of the last entry, the base offset when there is none. */
+  get lastOffset(): number {
+    return this.count === 0 ? this.baseOffset : this.offsetAt(this.count - 1);
+  }
+
+  /** Adds an entry unless its timestamp is not beyond that of the last one. */
+  maybeAppend(timestamp: Long, offset: number): void {
+    if (timestamp <= this.lastTimestamp) return;
+    const relative = offset - this.baseOffset;
+    assert(relative >= 0 && relative <= 0x7fffffff, "an indexed offset lies within its segment");
+    this.#timestamps.push(timestamp);
+    this.#offsets.push(relative);
+  }
+
+  /**
+   * An offset up to which every record is older than `timestamp`, so that a search for the first record that is
+   * not can begin there.
+   */
+  offsetBefore(timestamp: Long): number {
+    const older = partitionPoint(this.count, (entry) => this.timestampAt(entry) < timestamp);
+    return older === 0 ? this.baseOffset : this.offsetAt(older - 1);
+  }
+
+  /** Drops the entries at or behind `offset`. */
+  truncateToOffset(offset: number): void {
+    let { count } = this;
+    while (count > 0 && this.offsetAt(count - 1) >= offset) count--;
+    this.#timestamps.length = this.#offsets.length = count;
+  }
+
+  /** The content of the file. */
+  encode(): Uint8Array {
+    const writer = new ByteWriter(this.sizeBytes);
+    for (const [entry, timestamp] of this.#timestamps.entries()) {
+      writer.writeLong(timestamp);
+      writer.writeInt32(this.#offsets[entry]!);
+    }
+    return writer.written;
+  }
+
+  /** Reads the content of a file; null when it is torn or its timestamps or offsets do not ascend. */
+  static decode(baseOffset: number, bytes: Uint8Array): TimeIndex | null {
+    if (bytes.length % TIME_INDEX_ENTRY_BYTES !== 0) return null;
+    const reader = new ByteReader(bytes);
+    const index = new TimeIndex(baseOffset);
+    while (reader.remaining > 0) {
+      const timestamp = reader.readLong();
+      const offset = baseOffset + reader.readInt32();
+      if (offset < index.lastOffset) return null;
+      if (index.count > 0 && timestamp <= index.lastTimestamp) return null;
+      index.#timestamps.push(timestamp);
+      index.#offsets.push(offset - baseOffset);
+    }
+    return index;
+  }
+}

@@ -1,0 +1,79 @@
+/**
+ * The aborted transactions that end in a segment, in Kafka's `.txnindex` format (KIP-98): entries of an int16 version
+ * and four int64 (AbortedTxn). Consumers that read only committed records need this list, because they get the
+ * records of all transactions. Most segments have none, and then no file either.
+ */
+
+import { assert } from "../../core/assert.ts";
+import { ByteWriter } from "../../core/bytes/bytes.ts";
+import { partitionPoint } from "../../core/collections/lists.ts";
+import { crc32c } from "../../records/checksums/crc32c.ts";
+import { TXN_INDEX_ENTRY_BYTES, txnIndexEntries, type TxnIndexEntry } from "../inspect/index_entries.ts";
+
+export class TxnIndex {
+  /** In the order of their markers. */
+  readonly #entries: TxnIndexEntry[] = [];
+  #crc: number | null = null;
+
+  get count(): number {
+    return this.#entries.length;
+  }
+
+  get entries(): readonly TxnIndexEntry[] {
+    return this.#entries;
+  }
+
+  /** The checksum of the file, whose format has none; 0 without entries. */
+  get crc(): number {
+    return this.#crc ??= this.count === 0 ? 0 : crc32c(this.encode());
+  }
+
+  at(entry: number): TxnIndexEntry {
+    return this.#entries[entry]!;
+  }
+
+  /** Adds a transaction whose marker comes after the markers of all others here. */
+  append({ producerId, firstOffset, lastOffset, lastStableOffset }: TxnIndexEntry): void {
+    const last = this.#entries.at(-1);
+    assert(last === undefined || lastOffset > last.lastOffset, "the markers of aborted transactions ascend");
+    this.#entries.push({ producerId, firstOffset, lastOffset, lastStableOffset });
+    this.#crc = null;
+  }
+
+  /** The number of the first entry whose marker is at or behind `offset`; the count when there is none. */
+  ceiling(offset: number): number {
+    return partitionPoint(this.count, (entry) => this.#entries[entry]!.lastOffset < offset);
+  }
+
+  /** Drops the entries whose markers are at or behind `offset`. */
+  truncateToOffset(offset: number): void {
+    this.#entries.length = this.ceiling(offset);
+    this.#crc = null;
+  }
+
+  /** The content of the file. */
+  encode(): Uint8Array {
+    const writer = new ByteWriter(this.count * TXN_INDEX_ENTRY_BYTES);
+    for (const { producerId, firstOffset, lastOffset, lastStableOffset } of this.#entries) {
+      writer.writeInt16(0);
+      writer.writeLong(producerId);
+      writer.writeInt64(firstOffset);
+      writer.writeInt64(lastOffset);
+      writer.writeInt64(lastStableOffset);
+    }
+    return writer.written;
+  }
+
+  /** Reads the content of a file; null when it is torn or cannot be right. */
+  static decode(bytes: Uint8Array): TxnIndex | null {
+    const { entries, damage } = txnIndexEntries(bytes);
+    return damage === null ? TxnIndex.of(entries) : null;
+  }
+
+  /** An index of these entries, whose markers ascend. */
+  static of(entries: readonly TxnIndexEntry[]): TxnIndex {
+    const index = new TxnIndex();
+    for (const entry of entries) index.append(entry);
+    return index;
+  }
+}

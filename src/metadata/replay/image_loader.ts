@@ -1,0 +1,107 @@
+/**
+ * Turns committed batches of records into images. Records between BeginTransaction and EndTransaction become visible
+ * together or not at all, however many batches they take (KIP-868).
+ */
+
+import { assert } from "../../core/assert.ts";
+import type { LeaderEpoch, Offset } from "../../core/ids.ts";
+import { finish } from "../../core/work/steps.ts";
+import type { MetadataChange } from "../change.ts";
+import { MetadataDelta } from "./delta.ts";
+import type { MetadataImage } from "../image.ts";
+import type { MetadataRecord } from "../record_codec.ts";
+
+/** The records of one batch of the metadata log; none for a control batch. */
+export interface MetadataBatch {
+  readonly baseOffset: Offset;
+  /** The offset of its last record. */
+  readonly lastOffset: Offset;
+  readonly epoch: LeaderEpoch;
+  /** Unix milliseconds. */
+  readonly timestampMs: number;
+  readonly records: readonly MetadataRecord[];
+}
+
+/** A new image, and its difference from the one before. */
+export interface ImageUpdate {
+  readonly image: MetadataImage;
+  readonly change: MetadataChange;
+}
+
+export class ImageLoader {
+  #image: MetadataImage;
+  /** The records of an open transaction. */
+  #transaction: MetadataDelta | null = null;
+
+  constructor(image: MetadataImage) {
+    this.#image = image;
+  }
+
+  /** The newest image without an open transaction. */
+  get image(): MetadataImage {
+    return this.#image;
+  }
+
+  get isInTransaction(): boolean {
+    return this.#transaction !== null;
+  }
+
+  /** Continues from the image of a snapshot. */
+  reset(image: MetadataImage): void {
+    this.#image = image;
+    this.#transaction = null;
+  }
+
+  /** Takes over an image that was made by applying the next batch to {@link image}. */
+  accept(update: ImageUpdate): void {
+    assert(this.#transaction === null, "an image is not taken over inside a metadata transaction");
+    this.#image = update.image;
+  }
+
+  /** Applies a batch. Returns one update in most cases; none within a transaction, and several at its start or end. */
+  load(batch: MetadataBatch): ImageUpdate[] {
+    return finish(this.steps(batch));
+  }
+
+  /** The same, one record a step. After a {@link reset} no further step may follow. */
+  *steps(batch: MetadataBatch): Generator<void, ImageUpdate[]> {
+    const updates: ImageUpdate[] = [];
+    let image = this.#image;
+    let delta = this.#transaction ?? new MetadataDelta(image);
+    let pending = this.#transaction === null ? 0 : 1;
+    const publish = (offset: number) => {
+      const { epoch, timestampMs } = batch;
+      const update = delta.apply({ offset: offset as Offset, epoch, timestampMs });
+      image = update.image;
+      updates.push(update);
+    };
+    for (const [index, record] of batch.records.entries()) {
+      yield;
+      switch (record.type) {
+        case "BeginTransactionRecord":
+          assert(this.#transaction === null, "a metadata transaction begins inside another one");
+          if (pending > 0) publish(batch.baseOffset + index - 1);
+          this.#transaction = delta = new MetadataDelta(image);
+          pending = 1;
+          break;
+        case "EndTransactionRecord":
+          assert(this.#transaction !== null, "a metadata transaction ends that did not begin");
+          this.#transaction = null;
+          break;
+        case "AbortTransactionRecord":
+          assert(this.#transaction !== null, "a metadata transaction aborts that did not begin");
+          this.#transaction = null;
+          delta = new MetadataDelta(image);
+          pending = 0;
+          break;
+        default:
+          delta.replay(record);
+          pending++;
+      }
+    }
+    // Control batches and aborted transactions raise the image's offset, too, because snapshots are named after it.
+    if (this.#transaction === null) publish(batch.lastOffset);
+    this.#image = image;
+    return updates;
+  }
+}

@@ -1,0 +1,271 @@
+/**
+ * The listeners for clients and other brokers. They follow the configs while the broker runs (KIP-226): new ones are
+ * opened, others moved or closed, and the registration is updated. The listener between brokers and those of the
+ * controller never change while the broker runs, because a mistake there could not be corrected.
+ */
+
+import type { BrokerConfig, Overrides } from "../../config/broker_config.ts";
+import { securityProtocolNamed } from "../../config/changes/rules.ts";
+import { mappedProtocol } from "../../config/listeners/security_protocol.ts";
+import type { BrokerConfigName } from "../../config/table.ts";
+import { messageOf, UsageError } from "../../core/errors.ts";
+import type { Uuid } from "../../core/ids.ts";
+import { uuidFromRandom } from "../../core/bytes/uuid.ts";
+import type { EndpointImage } from "../../metadata/image.ts";
+import { formatAddress } from "../../platform/network/address.ts";
+import { type Address, NetworkError } from "../../platform/network/network.ts";
+import type { HandlerTable } from "../../server/handlers.ts";
+import type { Server } from "../../server/server.ts";
+import { type ConfiguredListener, configuredListeners, endpointOf } from "./listeners.ts";
+import { type NodeContext, supportedFeatures } from "../node_context.ts";
+import { warnOfOpenListeners } from "./open_listeners.ts";
+import { interBrokerListener } from "../login/peer_login.ts";
+
+/** The configs for the addresses of a broker. */
+const SETTINGS: readonly BrokerConfigName[] = [
+  "listeners",
+  "advertised.listeners",
+  "listener.security.protocol.map",
+];
+/**
+ * A port that was just released may not be free yet, so binding is retried. These are the attempts and the back-off.
+ */
+const ATTEMPTS = 20;
+const PAUSE_MS = 50;
+
+export class ClientListeners {
+  readonly server: Server;
+  /** The current addresses by listener name. */
+  readonly addresses = new Map<string, Address>();
+  /** The advertised addresses of listeners that have one. */
+  readonly advertised = new Map<string, Address>();
+  readonly incarnationId: Uuid;
+  readonly rack: string | null;
+  readonly machine: string | undefined;
+  readonly features = supportedFeatures;
+  readonly #context: NodeContext;
+  readonly #open = new Map<string, ConfiguredListener>();
+  /** The name of the listener between brokers. */
+  readonly #among: string;
+  /** The APIs of the listeners, once they serve. */
+  #apis: HandlerTable | undefined;
+  #unfollow: () => void = () => {};
+  /** Settles after the last change, so that changes run one after the other. */
+  #settled: Promise<void> = Promise.resolve();
+  #isStopped = false;
+
+  /** Opens the listeners of a broker. Throws `NetworkError` when an address is not available. */
+  constructor(context: NodeContext, config: BrokerConfig, isBroker: boolean) {
+    this.#context = context;
+    this.server = context.newServer();
+    this.#among = interBrokerListener(config);
+    const listeners = isBroker ? configuredListeners(config, "broker") : [];
+    if (isBroker && listeners.length === 0) {
+      throw new UsageError("listeners: a broker needs at least one listener of its own");
+    }
+    // Wrong login configs are reported before the node joins its cluster.
+    for (const { name } of listeners) context.loginOf(config, name);
+    for (const listener of listeners) this.#bind(listener);
+    this.incarnationId = uuidFromRandom((length) => context.platform.random.bytes(length));
+    this.rack = config.get("broker.rack");
+    this.machine = context.platform.disk.bootId;
+  }
+
+  get listeners(): readonly ConfiguredListener[] {
+    return [...this.#open.values()];
+  }
+
+  /** Where clients and other brokers reach this one. */
+  get endpoints(): readonly EndpointImage[] {
+    const { hostName } = this.#context;
+    return this.listeners.map((one) => endpointOf(one, this.addresses.get(one.name)!, hostName));
+  }
+
+  /** Starts to serve, and follows the configs; `onMoved` gets the endpoints after every change. */
+  async serve(
+    config: BrokerConfig,
+    apis: HandlerTable,
+    onMoved: (endpoints: readonly EndpointImage[]) => void,
+  ): Promise<void> {
+    const settle = () => {
+      this.#settled = this.#settled.then(async () => {
+        if (await this.#settle(config)) onMoved(this.endpoints);
+      });
+      return this.#settled;
+    };
+    await settle();
+    this.#apis = apis;
+    for (const name of this.#open.keys()) this.#answer(name, config);
+    this.#unfollow = config.onChange((changed) => {
+      if (changed.some((name) => SETTINGS.includes(name))) void settle();
+    });
+  }
+
+  /** Stops following the configs. */
+  stop(): void {
+    this.#isStopped = true;
+    this.#unfollow();
+  }
+
+  /** Validates new listener settings; returns the error message, or null. */
+  async check(config: BrokerConfig, settings: Overrides): Promise<string | null> {
+    const trial = config.withOverrides(settings);
+    if (SETTINGS.some((name) => String(trial.get(name)) !== String(config.get(name)))) {
+      try {
+        refuseFixed(config, trial, this.#among);
+        this.#refuseUnusable(configuredListeners(trial, "broker"), trial);
+      } catch (error) {
+        return messageOf(error);
+      }
+    }
+    return await this.#context.tls.check(trial);
+  }
+
+  /** Throws when a listener cannot be opened with these configs. */
+  #refuseUnusable(wanted: readonly ConfiguredListener[], trial: BrokerConfig): void {
+    const stays = (one: ConfiguredListener) => wanted.some((other) => isAtSamePlace(one, other));
+    const freed = this.listeners.filter((one) => !stays(one)).map(({ address }) => address.port);
+    for (const { name, address, protocol } of wanted) {
+      const before = this.#open.get(name);
+      if (before !== undefined && before.protocol !== protocol) {
+        throw new UsageError(
+          `listener.security.protocol.map: cannot change the protocol of the open listener ${name} from ` +
+            `${before.protocol}; use a new listener name for another protocol`,
+        );
+      }
+      const isMapped = mappedProtocol(trial, name) ?? securityProtocolNamed(name);
+      if (before === undefined && isMapped === undefined) {
+        throw new UsageError(
+          `listeners: "${name}" has no security protocol; add it to listener.security.protocol.map`,
+        );
+      }
+      this.#context.loginOf(trial, name);
+      const isOpen = before !== undefined && isAtSamePlace(before, { name, address });
+      if (!isOpen && !freed.includes(address.port)) this.#context.network.listen(address).close();
+    }
+  }
+
+  /** Opens, moves and closes listeners to match the configs; returns whether any changed. */
+  async #settle(config: BrokerConfig): Promise<boolean> {
+    const { logger } = this.#context;
+    let wanted: Map<string, ConfiguredListener>;
+    try {
+      wanted = new Map(configuredListeners(config, "broker").map((one) => [one.name, one]));
+    } catch (error) {
+      logger.error("the listeners were not changed", { reason: messageOf(error) });
+      return false;
+    }
+    const fixed = this.#open.get(this.#among);
+    if (fixed !== undefined) wanted.set(this.#among, fixed);
+    let hasChanged = false;
+    for (const [name, address] of [...this.addresses]) {
+      if (wanted.has(name)) continue;
+      this.#close(name);
+      hasChanged = true;
+      logger.info("closed a listener", { listener: name, address: formatAddress(address) });
+    }
+    const others = [...wanted.values()].filter((one) => !isSame(this.#open.get(one.name), one));
+    const moved = others.filter((one) => !isAtSamePlace(this.#open.get(one.name), one));
+    // A port must be released before another listener can use it. Its connections stay open.
+    for (const { name } of moved) if (this.#open.has(name)) this.server.unbind(name, { ends: false });
+    for (const listener of others) {
+      if (this.#isStopped) break;
+      if (!moved.includes(listener)) this.#note(listener);
+      else if (!await this.#move(listener, config)) continue;
+      hasChanged = true;
+    }
+    return hasChanged;
+  }
+
+  /** Opens a listener, or moves it to another address; returns whether that succeeded. */
+  async #move(listener: ConfiguredListener, config: BrokerConfig): Promise<boolean> {
+    const { tls, logger } = this.#context;
+    const { name, protocol } = listener;
+    const before = this.#open.get(name);
+    try {
+      await tls.secure(name);
+      await this.#bindSoon(listener);
+      this.#answer(name, config);
+      const address = formatAddress(this.addresses.get(name)!);
+      logger.info("opened a listener", { listener: name, address, protocol });
+      warnOfOpenListeners([listener], logger);
+      return true;
+    } catch (error) {
+      logger.error("could not open a listener", { listener: name, reason: messageOf(error) });
+      if (before === undefined) return false;
+      await this.#bindSoon(before).then(() => this.#answer(name, config), () => this.#close(name));
+      return !this.#open.has(name);
+    }
+  }
+
+  async #bindSoon(listener: ConfiguredListener): Promise<void> {
+    for (let attempt = 1;; attempt++) {
+      try {
+        return this.#bind(listener);
+      } catch (error) {
+        const isTaken = error instanceof NetworkError && error.code === "address-in-use";
+        if (!isTaken || attempt === ATTEMPTS || this.#isStopped) throw error;
+        await this.#context.platform.timers.sleep(PAUSE_MS);
+      }
+    }
+  }
+
+  #bind(listener: ConfiguredListener): void {
+    const { name, address } = listener;
+    this.addresses.set(name, this.server.bind(name, address, this.#context.tls.listenOptions(name)));
+    this.#note(listener);
+  }
+
+  #note(listener: ConfiguredListener): void {
+    const { name, advertised, protocol } = listener;
+    const endpoint = endpointOf(listener, this.addresses.get(name)!, this.#context.hostName);
+    this.#open.set(name, listener);
+    // Clients verify the certificate against the advertised name, so an IP address of the machine cannot replace it.
+    if (advertised !== null || protocol.endsWith("SSL")) this.advertised.set(name, endpoint);
+    else this.advertised.delete(name);
+  }
+
+  #answer(name: string, config: BrokerConfig): void {
+    if (this.#apis === undefined) return;
+    const login = this.#context.loginOf(config, name);
+    this.server.serve(name, this.#apis, { login, name: this.#context.tls.namesOf(name) });
+  }
+
+  #close(name: string): void {
+    this.server.unbind(name, { ends: true });
+    this.#context.tls.release(name);
+    this.#open.delete(name);
+    this.addresses.delete(name);
+    this.advertised.delete(name);
+  }
+}
+
+function isSame(one: ConfiguredListener | undefined, other: ConfiguredListener): boolean {
+  return JSON.stringify(one) === JSON.stringify(other);
+}
+
+function isAtSamePlace(
+  one: Pick<ConfiguredListener, "name" | "address"> | undefined,
+  other: Pick<ConfiguredListener, "name" | "address">,
+): boolean {
+  return one?.name === other.name && formatAddress(one.address) === formatAddress(other.address);
+}
+
+/** Throws when the listener between the brokers or those of the controllers would change. */
+function refuseFixed(config: BrokerConfig, trial: BrokerConfig, among: string): void {
+  const fixedIn = (one: BrokerConfig) => {
+    const controllers = configuredListeners(one, "controller");
+    const brokers = configuredListeners(one, "broker").filter(({ name }) => name === among);
+    return new Map([...controllers, ...brokers].map((listener) => [listener.name, listener]));
+  };
+  const [before, after] = [fixedIn(config), fixedIn(trial)];
+  for (const name of new Set([...before.keys(), ...after.keys()])) {
+    const [old, now] = [before.get(name), after.get(name)];
+    if (old !== undefined && now !== undefined && isSame(old, now)) continue;
+    const whose = name === among ? "the inter-broker listener" : "a controller listener";
+    const wanted = old === undefined ? "no such listener" : `${name}://${formatAddress(old.address)} to stay`;
+    throw new UsageError(
+      `listeners: ${name} is ${whose}, which cannot change without a restart; expected ${wanted}`,
+    );
+  }
+}

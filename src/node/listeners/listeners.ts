@@ -1,0 +1,134 @@
+/**
+ * The listeners of a node: the configured ones, in Kafka's syntax (`NAME://host:port`), and the controller listener,
+ * which every controller has even if it is not configured.
+ */
+
+import type { BrokerConfig } from "../../config/broker_config.ts";
+import { SECURITY_PROTOCOLS, type SecurityProtocol } from "../../config/changes/rules.ts";
+import { securityProtocolOf } from "../../config/listeners/security_protocol.ts";
+import { quorumVoters } from "../../quorum/raft_config.ts";
+import { UsageError } from "../../core/errors.ts";
+import type { EndpointImage } from "../../metadata/image.ts";
+import { isWildcard, parsePeerAddress } from "../../platform/network/address.ts";
+import { type Address, type ListenOptions, NetworkError } from "../../platform/network/network.ts";
+import type { Server } from "../../server/server.ts";
+
+/** A listener, as configured: port 0 asks for any free one. */
+export interface ConfiguredListener {
+  readonly name: string;
+  readonly address: Address;
+  /** The advertised address; null when clients get the address that they connected to. */
+  readonly advertised: Address | null;
+  readonly protocol: SecurityProtocol;
+}
+
+/** Parses one entry of `listeners` or `advertised.listeners`; an empty host means all interfaces. */
+function parseListener(
+  config: string,
+  text: string,
+): { readonly name: string; readonly address: Address } {
+  const match = /^([A-Za-z][A-Za-z0-9_-]*):\/\/(\[[0-9A-Fa-f:.%a-z]+\]|[^:[\]/]*):(\d{1,5})$/.exec(
+    text.trim(),
+  );
+  const port = Number(match?.[3]);
+  if (match === null || port > 65535) {
+    throw new UsageError(
+      `${config}: invalid listener "${text}"; expected NAME://HOST:PORT, such as PLAINTEXT://127.0.0.1:9092`,
+    );
+  }
+  const host = match[2]!.replace(/^\[|\]$/g, "");
+  return { name: match[1]!.toUpperCase(), address: { host: host === "" ? "0.0.0.0" : host, port } };
+}
+
+/** The listeners of a role: those of the controller are named by `controller.listener.names`. */
+export function configuredListeners(
+  config: BrokerConfig,
+  role: "broker" | "controller",
+): ConfiguredListener[] {
+  const controllerNames = new Set(
+    (config.get("controller.listener.names") ?? []).map((name) => name.toUpperCase()),
+  );
+  const advertised = new Map(
+    (config.get("advertised.listeners") ?? [])
+      .map((text) => parseListener("advertised.listeners", text))
+      .map(({ name, address }) => [name, address] as const),
+  );
+  const found: ConfiguredListener[] = [];
+  const names = new Set<string>();
+  for (const text of config.get("listeners")) {
+    const { name, address } = parseListener("listeners", text);
+    if (names.has(name)) {
+      throw new UsageError(`listeners: duplicate name "${name}"; each listener needs a unique name`);
+    }
+    names.add(name);
+    if (controllerNames.has(name) === (role === "controller")) {
+      const protocol = securityProtocolOf(config, name);
+      found.push({ name, address, advertised: advertised.get(name) ?? null, protocol });
+    }
+  }
+  for (const name of advertised.keys()) {
+    if (!names.has(name)) throw new UsageError(`advertised.listeners: "${name}" is not one of the listeners`);
+  }
+  return found;
+}
+
+/** The advertised endpoint of a listener; `hostName` replaces a wildcard address. */
+export function endpointOf(listener: ConfiguredListener, bound: Address, hostName: string): EndpointImage {
+  const { host, port } = listener.advertised ?? bound;
+  const securityProtocol = SECURITY_PROTOCOLS.indexOf(listener.protocol);
+  return { name: listener.name, host: isWildcard(host) ? hostName : host, port, securityProtocol };
+}
+
+/**
+ * The listener on which peers reach this node's controller. If it is not configured, it uses the host of the first
+ * listener and a free port. Later starts reuse that port (`rememberedPort`), because the peers know it.
+ */
+export function controllerListener(
+  config: BrokerConfig,
+  rememberedPort: number,
+): ConfiguredListener & { readonly isChosen: boolean } {
+  const [configured] = configuredListeners(config, "controller");
+  if (configured !== undefined) return { ...configured, isChosen: false };
+  const name = (config.get("controller.listener.names")[0] ?? "CONTROLLER").toUpperCase();
+  const protocol = securityProtocolOf(config, name);
+  const voter = quorumVoters(config).find(({ id }) => id === config.get("node.id"))?.endpoints[0];
+  // Other nodes connect to the address in the list of voters.
+  const advertised = voter === undefined ? null : { host: voter.host, port: voter.port };
+  const listen = config.get("controller.listen");
+  if (listen !== null) {
+    const address = parsePeerAddress(listen, "controller.listen");
+    return { name, protocol, address, advertised, isChosen: false };
+  }
+  if (advertised !== null) return { name, protocol, address: advertised, advertised, isChosen: false };
+  const host = configuredListeners(config, "broker")[0]?.address.host ?? "127.0.0.1";
+  return { name, protocol, address: { host, port: rememberedPort }, advertised: null, isChosen: true };
+}
+
+/** The addresses by which the peers know a running controller: its own endpoint, and that in the list of voters. */
+export function controllerAddresses(
+  config: BrokerConfig,
+  { nodeId, bound, hostName }: {
+    readonly nodeId: number;
+    readonly bound: Address;
+    readonly hostName: string;
+  },
+): Address[] {
+  const listed = quorumVoters(config).filter(({ id }) => id === nodeId).flatMap(({ endpoints }) => endpoints);
+  return [endpointOf(controllerListener(config, bound.port), bound, hostName), ...listed];
+}
+
+/** Binds the controller's listener. If its port was chosen automatically and is now in use, it picks another one. */
+export function bindController(
+  server: Server,
+  listener: ConfiguredListener & { readonly isChosen: boolean },
+  options: ListenOptions,
+): Address {
+  const { name, address, isChosen } = listener;
+  try {
+    return server.bind(name, address, options);
+  } catch (error) {
+    const isTaken = error instanceof NetworkError && error.code === "address-in-use";
+    if (!isTaken || !isChosen || address.port === 0) throw error;
+    return server.bind(name, { host: address.host, port: 0 }, options);
+  }
+}

@@ -1,0 +1,184 @@
+/** The TLS settings of a node: on its listeners, and for connections to other nodes. */
+
+import type { BrokerConfig } from "../../config/broker_config.ts";
+import { listenerSetting, ownListenerSetting } from "../../config/listeners/listener_settings.ts";
+import { securityProtocolOf } from "../../config/listeners/security_protocol.ts";
+import { messageOf, UsageError } from "../../core/errors.ts";
+import type { HttpTls } from "../../platform/http.ts";
+import type { ListenOptions, Network } from "../../platform/network/network.ts";
+import { secureNetwork } from "../../platform/network/secure_network.ts";
+import { subjectOf } from "../../security/certificates/distinguished_name.ts";
+import { NameRules } from "../../security/certificates/name_rules.ts";
+import type { ClientAuth } from "../../platform/network/tls.ts";
+import { KeptTls } from "../../security/kept_tls.ts";
+import { ANONYMOUS } from "../../security/principal.ts";
+import { type SslConfigs, tlsMaterial } from "../../security/ssl_configs.ts";
+import type { NameCertificate } from "../../server/access/handshake.ts";
+import { interBrokerListener } from "../login/peer_login.ts";
+import type { NodeOptions } from "../node_context.ts";
+
+/** The name under which HTTP may have `ssl.*` configs of its own, as listeners have. */
+const HTTP = "HTTP";
+
+export class NodeTls {
+  readonly #options: NodeOptions;
+  /** Replaced once the node knows its id, and when configs change. */
+  #config: BrokerConfig;
+  /** By the name of the listener, in upper case. */
+  readonly #kept = new Map<string, KeptTls>();
+  #unfollow: () => void = () => {};
+
+  private constructor(options: NodeOptions) {
+    this.#options = options;
+    this.#config = options.config;
+  }
+
+  /** Reads keys and certificates. Throws {@link UsageError} if they cannot be loaded for a TLS listener. */
+  static async open(options: NodeOptions): Promise<NodeTls> {
+    const tls = new NodeTls(options);
+    try {
+      for (const name of tls.#securedNames(options.config)) tls.#kept.set(name, await tls.#open(name));
+    } catch (error) {
+      tls.close();
+      throw error;
+    }
+    return tls;
+  }
+
+  /** Takes over configs that change while the node runs. */
+  follow(config: BrokerConfig): void {
+    this.#config = config;
+    this.#unfollow = config.onChange((changed) => {
+      if (!changed.some((name) => name.startsWith("ssl."))) return;
+      for (const one of this.#kept.values()) void one.renew();
+    });
+  }
+
+  /** How the listener called `name` is opened. Throws {@link UsageError} when it has no key. */
+  listenOptions(name: string): ListenOptions {
+    const kept = this.#kept.get(name.toUpperCase());
+    if (kept === undefined) return {};
+    if (kept.context.material.key === null) throw withoutKey(name);
+    return { tls: () => ({ context: kept.context, clientAuth: this.#clientAuth(name) }) };
+  }
+
+  /** A SASL listener requests a client certificate only if its own listener-prefixed config says so (KIP-684). */
+  #clientAuth(listener: string): ClientAuth {
+    return securityProtocolOf(this.#config, listener) === "SASL_SSL"
+      ? ownListenerSetting(this.#config, "ssl.client.auth", { listener }) ?? "none"
+      : listenerSetting(this.#config, "ssl.client.auth", { listener });
+  }
+
+  /** How HTTP is served with TLS; undefined when it is not. */
+  get http(): HttpTls | undefined {
+    const { tls: side } = this.listenOptions(HTTP);
+    return side === undefined
+      ? undefined
+      : { side, onChange: (listener) => this.#kept.get(HTTP)!.onChange(listener) };
+  }
+
+  /** Maps client certificates of a listener to principals; null when certificates do not authenticate. */
+  namesOf(listener: string): NameCertificate | null {
+    if (securityProtocolOf(this.#config, listener) !== "SSL") return null;
+    const rules = new NameRules(listenerSetting(this.#config, "ssl.principal.mapping.rules", { listener }));
+    return (certificate) => {
+      if (certificate === null) return ANONYMOUS;
+      const name = rules.nameOf(subjectOf(certificate));
+      return name === null ? null : { type: "User", name };
+    };
+  }
+
+  /** The first error in the TLS settings of `trial`, or null. */
+  async check(trial: BrokerConfig): Promise<string | null> {
+    try {
+      for (const name of this.#securedNames(trial)) {
+        const prefix = `listener.name.${name.toLowerCase()}.ssl.`;
+        if (this.#kept.has(name) && sslOverrides(trial, prefix) === sslOverrides(this.#config, prefix)) {
+          continue;
+        }
+        const material = await tlsMaterial(this.#configsOf(name, () => trial));
+        await this.#options.platform.tls?.context(material);
+        if (material.key === null && !this.#kept.has(name)) throw withoutKey(name);
+      }
+      return null;
+    } catch (error) {
+      return messageOf(error);
+    }
+  }
+
+  /** Reads keys and certificates for a listener that is to be opened, where its protocol needs them. */
+  async secure(name: string): Promise<void> {
+    if (this.#kept.has(name) || !securityProtocolOf(this.#config, name).endsWith("SSL")) return;
+    this.#kept.set(name, await this.#open(name));
+  }
+
+  /** Forgets the keys and certificates of a listener that is closed. */
+  release(name: string): void {
+    this.#kept.get(name)?.close();
+    this.#kept.delete(name);
+  }
+
+  /** `network`, with TLS if the inter-broker or the controller listener uses it. */
+  towards(peers: "brokers" | "controllers", network: Network): Network {
+    const name = peers === "brokers" ? interBrokerListener(this.#config) : this.#controllerListener();
+    const kept = this.#kept.get(name);
+    if (kept === undefined) return network;
+    const checksHost = () => {
+      const algorithm = listenerSetting(this.#config, "ssl.endpoint.identification.algorithm", {
+        listener: name,
+      });
+      return algorithm !== "";
+    };
+    return secureNetwork(network, () => ({ context: kept.context, checksHost: checksHost() }));
+  }
+
+  close(): void {
+    this.#unfollow();
+    for (const one of this.#kept.values()) one.close();
+  }
+
+  /** The listeners with TLS that a node with this config opens or connects to. */
+  #securedNames(config: BrokerConfig): Set<string> {
+    const opened = config.get("listeners").map((text) => text.trim().replace(/:\/\/.*$/, "").toUpperCase());
+    const all = [...opened, interBrokerListener(config), this.#controllerListener()];
+    const secured = all.filter((name) => securityProtocolOf(config, name).endsWith("SSL"));
+    return new Set(config.get("http.tls") ? [...secured, HTTP] : secured);
+  }
+
+  #controllerListener(): string {
+    return (this.#config.get("controller.listener.names")[0] ?? "CONTROLLER").toUpperCase();
+  }
+
+  #configsOf(listener: string, config: () => BrokerConfig): SslConfigs {
+    return {
+      get: (name) => listenerSetting(config(), name, { listener }),
+      readFile: (path) => this.#options.platform.disk.readFile(path),
+    };
+  }
+
+  async #open(listener: string): Promise<KeptTls> {
+    const { platform: { tls, disk, clock, timers }, logger } = this.#options;
+    if (tls === undefined) {
+      throw new UsageError(`listener ${listener}: TLS is not supported on this platform`);
+    }
+    const configs = this.#configsOf(listener, () => this.#config);
+    try {
+      return await KeptTls.open({ tls, configs, disk, clock, timers, logger, name: `listener ${listener}` });
+    } catch (error) {
+      throw error instanceof UsageError ? new UsageError(`listener ${listener}: ${messageOf(error)}`) : error;
+    }
+  }
+}
+
+function withoutKey(listener: string): UsageError {
+  return new UsageError(
+    `listener ${listener}: TLS needs a key and a certificate; expected ssl.keystore.location, or ` +
+      'ssl.keystore.key and ssl.keystore.certificate.chain ("sluice certificate" creates them)',
+  );
+}
+
+/** This broker's dynamic configs under `prefix` as one string, for comparisons. */
+function sslOverrides({ overrides }: BrokerConfig, prefix: string): string {
+  const set = [...overrides].filter(([name]) => name.toLowerCase().startsWith(prefix));
+  return JSON.stringify(set.toSorted());
+}

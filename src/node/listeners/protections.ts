@@ -1,0 +1,63 @@
+/**
+ * Detects mistakes in the configs that would leave a listener unprotected against the operator's intention. Such a
+ * node does not start.
+ */
+
+import type { BrokerConfig } from "../../config/broker_config.ts";
+import { securityProtocolNamed } from "../../config/changes/rules.ts";
+import { mappedProtocol, securityProtocolOf } from "../../config/listeners/security_protocol.ts";
+import type { BrokerConfigName } from "../../config/table.ts";
+import { UsageError } from "../../core/errors.ts";
+import { interBrokerListener } from "../login/peer_login.ts";
+
+const MAP = "listener.security.protocol.map";
+
+/**
+ * Throws {@link UsageError} with a line for each listener that is missing from a protocol map with secured listeners.
+ */
+export function refuseUnmappedListeners(config: BrokerConfig): void {
+  if (!isProtectionMapped(config)) return;
+  const problems = new Set<string>();
+  for (const { setting, value } of namedListeners(config)) {
+    const name = value.trim().replace(/:\/\/.*$/, "");
+    const isKnown = mappedProtocol(config, name) !== undefined || securityProtocolNamed(name) !== undefined;
+    if (isKnown || !config.statics.has(setting)) continue;
+    problems.add(`${setting}: "${value}" has no security protocol; add ${name} to ${MAP}`);
+  }
+  if (problems.size > 0) throw new UsageError([...problems].join("\n"));
+}
+
+/**
+ * Throws {@link UsageError} if the inter-broker listener does not use the configured inter-broker security protocol.
+ */
+export function refuseOpenPeers(config: BrokerConfig): void {
+  const wanted = config.get("security.inter.broker.protocol");
+  if (!config.get("process.roles").includes("broker") || wanted === "PLAINTEXT") return;
+  const listener = interBrokerListener(config);
+  const protocol = securityProtocolOf(config, listener);
+  const isLess = (wanted.endsWith("SSL") && !protocol.endsWith("SSL")) ||
+    (wanted.startsWith("SASL") && !protocol.startsWith("SASL"));
+  if (!isLess) return;
+  throw new UsageError(
+    `security.inter.broker.protocol: "${wanted}" does not match the inter-broker listener ${listener}, ` +
+      `which uses ${protocol}; expected a listener with ${wanted}`,
+  );
+}
+
+/** The listeners that the node opens or connects to, each with the config that names it. */
+function namedListeners(config: BrokerConfig): { setting: BrokerConfigName; value: string }[] {
+  const amongBrokers = config.get("inter.broker.listener.name");
+  return [
+    ...config.get("listeners").map((value) => ({ setting: "listeners" as const, value })),
+    ...config.get("controller.listener.names").map((value) => ({
+      setting: "controller.listener.names" as const,
+      value,
+    })),
+    ...amongBrokers === null ? [] : [{ setting: "inter.broker.listener.name" as const, value: amongBrokers }],
+  ];
+}
+
+/** Whether the map protects some listeners: then a missing one is probably a mistake. */
+function isProtectionMapped(config: BrokerConfig): boolean {
+  return /:\s*(SSL|SASL_)/i.test(config.statics.get(MAP)?.text ?? "");
+}

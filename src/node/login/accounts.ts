@@ -1,0 +1,155 @@
+/**
+ * The cluster's users from the metadata log. Their SCRAM keys verify every login with a name and a password: SCRAM,
+ * PLAIN without its own user list, and HTTP.
+ */
+
+import { createHmac } from "node:crypto";
+import { LimitedRuns } from "../../core/work/limited_runs.ts";
+import type { MetadataImage } from "../../metadata/image.ts";
+import { scramKey } from "../../metadata/image.ts";
+import type { Random } from "../../platform/platform.ts";
+import { parsePrincipal, tokenHmac } from "../../security/delegation_tokens.ts";
+import {
+  clientKeyOf,
+  credentialOf,
+  DEFAULT_ITERATIONS,
+  isSameKey,
+  SALT_BYTES,
+  saltPassword,
+  SCRAM_MECHANISMS,
+  type ScramCredential,
+  type ScramMechanism,
+  storedKeyOf,
+} from "../../security/sasl/scram/scram_keys.ts";
+import { toBase64 } from "../../security/sasl/scram/scram_messages.ts";
+import type { PasswordLogin } from "../../security/sasl/client_login.ts";
+import type { ScramAccount } from "../../security/sasl/scram/scram_server.ts";
+
+/**
+ * The maximum number of concurrent password hashes. Each blocks a pool thread for milliseconds, and file I/O needs
+ * those threads too.
+ */
+const MAX_AT_ONCE = 2;
+/** How many correct passwords are cached, so that not every HTTP request waits for its own check. */
+const MAX_CACHED_PASSWORDS = 1_000;
+
+export class Accounts {
+  readonly #image: () => MetadataImage;
+  /** A random key of this process. */
+  readonly #secret: Uint8Array;
+  readonly #right = new Set<string>();
+  readonly #tokenSecret: () => string | null;
+  /** Cached by mechanism and token id, so that clients with the same token share one computation. */
+  readonly #tokens = new Map<string, Promise<ScramCredential>>();
+  /** The last result of {@link findPeer}, and its key. */
+  #peer: { readonly key: string; readonly credential: Promise<ScramCredential> } | null = null;
+  readonly #salting = new LimitedRuns(MAX_AT_ONCE);
+
+  /** `tokenSecret` is the key that signs delegation tokens; null when they are disabled. */
+  constructor(image: () => MetadataImage, random: Random, tokenSecret: () => string | null) {
+    this.#image = image;
+    this.#tokenSecret = tokenSecret;
+    this.#secret = random.bytes(32);
+  }
+
+  /** The user `name`. For an unknown name it returns a deterministic fake user. */
+  find(mechanism: ScramMechanism, name: string): ScramAccount {
+    const principal = { type: "User", name };
+    const credential = this.#image().scramCredentials.get(scramKey(name, mechanism.type));
+    if (credential !== undefined) return { principal, credential, expiresAtMs: null, isMadeUp: false };
+    const salt = this.#digest(`salt of ${name}`).subarray(0, SALT_BYTES);
+    const key = this.#digest(name).subarray(0, mechanism.keyBytes);
+    const made = { salt, storedKey: key, serverKey: key, iterations: DEFAULT_ITERATIONS };
+    return { principal, credential: made, expiresAtMs: null, isMadeUp: true };
+  }
+
+  /**
+   * The user with which nodes log in to controllers. The password from the node's own configs is accepted too.
+   * Otherwise there is a deadlock: controllers get the newest users only from a leader, and can elect one only after
+   * they have logged in to each other.
+   */
+  async findPeer(mechanism: ScramMechanism, { user, password }: PasswordLogin): Promise<ScramAccount> {
+    const account = this.find(mechanism, user);
+    const { credential } = account;
+    const key = `${mechanism.name} ${toBase64(credential.salt)} ${credential.iterations}`;
+    if (this.#peer?.key !== key) {
+      const made = this.#salt(mechanism, password, credential);
+      this.#peer = { key, credential: made.then((one) => credentialOf(mechanism, one, credential)) };
+    }
+    return { ...account, peer: await this.#peer.credential };
+  }
+
+  /** The owner of a delegation token, whose password is the token's HMAC (KIP-48). */
+  async findToken(mechanism: ScramMechanism, tokenId: string, nowMs: number): Promise<ScramAccount> {
+    const token = this.#image().delegationTokens.get(tokenId);
+    const secret = this.#tokenSecret();
+    if (token === undefined || secret === null || nowMs > token.expirationTimestamp) {
+      return { ...this.find(mechanism, tokenId), isMadeUp: true };
+    }
+    const key = `${mechanism.name} ${tokenId}`;
+    let credential = this.#tokens.get(key);
+    if (credential === undefined) {
+      const salted = { salt: this.#digest(key).subarray(0, SALT_BYTES), iterations: DEFAULT_ITERATIONS };
+      const password = toBase64(tokenHmac(secret, tokenId));
+      credential = this.#salt(mechanism, password, salted).then((one) =>
+        credentialOf(mechanism, one, salted)
+      );
+      if (this.#tokens.size >= MAX_CACHED_PASSWORDS) this.#tokens.clear();
+      this.#tokens.set(key, credential);
+    }
+    const principal = { ...parsePrincipal(token.owner), isByToken: true };
+    return {
+      principal,
+      credential: await credential,
+      expiresAtMs: token.expirationTimestamp,
+      isMadeUp: false,
+    };
+  }
+
+  /** Whether the user has this password. The check takes the same time for an unknown user. */
+  async check(name: string, password: string): Promise<boolean> {
+    const accounts = SCRAM_MECHANISMS.map((mechanism) => ({ mechanism, ...this.find(mechanism, name) }));
+    const { mechanism, credential, isMadeUp } = accounts.find((one) => !one.isMadeUp) ?? accounts[0]!;
+    const known = this.#digest(`${name.length} ${name}${password}`, credential.storedKey).toString("base64");
+    if (this.#right.has(known)) return true;
+    const isRight = await this.#hasPassword(mechanism, credential, password) && !isMadeUp;
+    if (isRight) this.#remember(known);
+    return isRight;
+  }
+
+  /** A value that changes with the user's password without revealing it; null when there is no such user. */
+  digestOf(name: string): string | null {
+    const { scramCredentials } = this.#image();
+    const keys = SCRAM_MECHANISMS.flatMap(({ type }) => scramCredentials.get(scramKey(name, type)) ?? [])
+      .map(({ storedKey }) => toBase64(storedKey));
+    return keys.length === 0 ? null : this.#digest([name, ...keys].join(" ")).toString("base64");
+  }
+
+  async #hasPassword(
+    mechanism: ScramMechanism,
+    credential: ScramCredential,
+    password: string,
+  ): Promise<boolean> {
+    const salted = await this.#salt(mechanism, password, credential);
+    return isSameKey(storedKeyOf(mechanism, clientKeyOf(mechanism, salted)), credential.storedKey);
+  }
+
+  /** Salts a password on another thread, a limited number at a time. */
+  #salt(
+    mechanism: ScramMechanism,
+    password: string,
+    salted: Pick<ScramCredential, "salt" | "iterations">,
+  ): Promise<Uint8Array> {
+    return this.#salting.run(() => saltPassword(mechanism, password, salted));
+  }
+
+  /** The cache key includes the stored key, so a password change invalidates the entry. */
+  #remember(known: string): void {
+    if (this.#right.size >= MAX_CACHED_PASSWORDS) this.#right.delete(this.#right.values().next().value!);
+    this.#right.add(known);
+  }
+
+  #digest(text: string, more: Uint8Array = new Uint8Array(0)) {
+    return createHmac("sha512", this.#secret).update(text).update(more).digest();
+  }
+}

@@ -1,0 +1,95 @@
+/**
+ * The credentials with which a node logs in to other nodes, from the JAAS config of the listener that it connects to.
+ */
+
+import type { BrokerConfig } from "../../config/broker_config.ts";
+import { listenerSetting } from "../../config/listeners/listener_settings.ts";
+import { securityProtocolOf } from "../../config/listeners/security_protocol.ts";
+import { firstUsers } from "../../controller/first_users.ts";
+import { UsageError } from "../../core/errors.ts";
+import type { Platform } from "../../platform/platform.ts";
+import type { ClientLogin } from "../../security/sasl/client_login.ts";
+import { configuredLogin, passwordLogin } from "../../security/sasl/login_choice.ts";
+import { SASL_MECHANISMS } from "../../security/sasl/mechanisms.ts";
+import type { NodeLogins } from "../../broker/broker.ts";
+import { configuredListeners } from "../listeners/listeners.ts";
+import { jaasOf } from "./listener_login.ts";
+
+/** How a node with this config logs in to the others. */
+export function nodeLogins(config: BrokerConfig, platform: Platform): NodeLogins {
+  const controllers = config.get("controller.listener.names")[0] ?? "CONTROLLER";
+  return {
+    controllers: peerLogin(config, controllers, {
+      mechanism: "sasl.mechanism.controller.protocol",
+      platform,
+    }),
+    brokers: peerLogin(config, interBrokerListener(config), {
+      mechanism: "sasl.mechanism.inter.broker.protocol",
+      platform,
+    }),
+  };
+}
+
+/** The listener by which brokers reach each other: by its name, by its protocol, or else the first. */
+export function interBrokerListener(config: BrokerConfig): string {
+  const named = config.get("inter.broker.listener.name");
+  if (named !== null) return named.toUpperCase();
+  const listeners = configuredListeners(config, "broker").map(({ name }) => name);
+  const protocol = config.get("security.inter.broker.protocol");
+  const isSaid = config.statics.has("security.inter.broker.protocol") && listeners.includes(protocol);
+  return isSaid ? protocol : listeners[0] ?? protocol;
+}
+
+/** The credentials of the first user in the configs; null if there is none, or if the file no longer exists. */
+function firstUserLogin(config: BrokerConfig, platform: Platform): ClientLogin | null {
+  const file = config.get("cluster.first.users.file");
+  if (file !== null && !platform.disk.exists(file)) return null;
+  const first = firstUsers(config, platform.disk).find(({ password }) => password !== null);
+  if (first === undefined) return null;
+  return passwordLogin(first.mechanism.name, { user: first.name, password: first.password! }, platform);
+}
+
+/** The config with the mechanism for a kind of listener. */
+type MechanismConfig = "sasl.mechanism.inter.broker.protocol" | "sasl.mechanism.controller.protocol";
+
+/**
+ * The credentials for the listener `listener` of another node; null if it requires none. By default, nodes log in as
+ * the first initial user of the cluster. Throws {@link UsageError} if there are other nodes but no credentials are
+ * configured.
+ */
+function peerLogin(
+  config: BrokerConfig,
+  listener: string,
+  use: { readonly mechanism: MechanismConfig; readonly platform: Platform },
+): ClientLogin | null {
+  if (!securityProtocolOf(config, listener).startsWith("SASL_")) return null;
+  const { platform } = use;
+  if (!config.statics.has(use.mechanism)) {
+    const login = firstUserLogin(config, platform);
+    if (login !== null) return login;
+  }
+  const mechanism = config.get(use.mechanism);
+  const jaas = jaasOf(config, { listener, mechanism });
+  const scope = { listener, mechanism };
+  const tokens = {
+    url: listenerSetting(config, "sasl.oauthbearer.token.endpoint.url", scope),
+    clientId: listenerSetting(config, "sasl.oauthbearer.client.credentials.client.id", scope),
+    clientSecret: listenerSetting(config, "sasl.oauthbearer.client.credentials.client.secret", scope),
+    scope: listenerSetting(config, "sasl.oauthbearer.scope", scope),
+  };
+  const login = configuredLogin(mechanism, jaas, { tokens, platform });
+  if (login !== null) return login;
+  const error = new UsageError(
+    `${use.mechanism}: this node cannot authenticate to other nodes on listener ${listener} with ` +
+      `${mechanism}; expected one of ${SASL_MECHANISMS.join(", ")}, with username and password in ` +
+      `listener.name.${listener.toLowerCase()}.${mechanism.toLowerCase()}.sasl.jaas.config`,
+  );
+  if (!config.isSingleNode) throw error;
+  // A single node has no peers to log in to. If others join it, their errors say what is missing.
+  return {
+    mechanism,
+    begin: () => {
+      throw error;
+    },
+  };
+}

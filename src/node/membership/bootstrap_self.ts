@@ -1,0 +1,32 @@
+/**
+ * Kafka's sample configs list the node itself as the controller to contact. If no other controller is listed, the node
+ * must create its cluster, as after `kafka-storage format --standalone`.
+ */
+
+import { BrokerConfig } from "../../config/broker_config.ts";
+import { parsePeerAddress } from "../../platform/network/address.ts";
+import { configuredListeners } from "../listeners/listeners.ts";
+
+const KEY = "controller.quorum.bootstrap.servers";
+const loopback = ["localhost", "127.0.0.1", "::1"];
+
+/** The config without this node in the list of controllers to contact. */
+export function withoutItself(config: BrokerConfig, hostName: string): BrokerConfig {
+  const servers = config.get(KEY);
+  if (servers.length === 0 || !config.get("process.roles").includes("controller")) return config;
+  const controllers = configuredListeners(config, "controller");
+  const ports = new Set(controllers.flatMap(({ address, advertised }) => [address.port, advertised?.port]));
+  const hosts = new Set([...loopback, hostName.toLowerCase()]);
+  for (const { address, advertised } of [...controllers, ...configuredListeners(config, "broker")]) {
+    hosts.add(address.host.toLowerCase());
+    if (advertised !== null) hosts.add(advertised.host.toLowerCase());
+  }
+  const others = servers.filter((server) => {
+    const { host, port } = parsePeerAddress(server, KEY);
+    return !ports.has(port) || !hosts.has(host.toLowerCase());
+  });
+  if (others.length === servers.length) return config;
+  const statics = new Map(config.statics);
+  statics.set(KEY, { text: others.join(","), origin: statics.get(KEY)?.origin ?? "program" });
+  return new BrokerConfig(statics);
+}

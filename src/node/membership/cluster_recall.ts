@@ -1,0 +1,45 @@
+/**
+ * Finds the cluster again when all known controllers are gone, because others may have replaced them since this node
+ * last ran. Any known node can report the current controllers.
+ */
+
+import { peerEndpoint } from "../../metadata/machines.ts";
+import { messageOf } from "../../core/errors.ts";
+import type { MetadataImage } from "../../metadata/image.ts";
+import { formatAddress } from "../../platform/network/address.ts";
+import type { Address } from "../../platform/network/network.ts";
+import type { MetadataQuorum } from "../../quorum/metadata_quorum.ts";
+import { type ClusterSearchOptions, findCluster } from "./cluster_search.ts";
+
+export interface ClusterRecallOptions {
+  readonly quorum: MetadataQuorum;
+  readonly nodeId: number;
+  /** The listener between brokers; null for the first one. */
+  readonly listener: string | null;
+  readonly search: ClusterSearchOptions;
+}
+
+/** Asks all nodes in the metadata, and passes the current controllers to the quorum. */
+export async function recallCluster(options: ClusterRecallOptions): Promise<void> {
+  const { quorum, search } = options;
+  try {
+    const image = await quorum.readAll();
+    const met = othersIn(image, options);
+    if (met.length === 0) return;
+    const { clusterId, controllers, leader } = await findCluster(met, 0, search);
+    if (clusterId !== image.clusterId || leader === null || quorum.leadership.leaderId >= 0) return;
+    search.logger.info("learned the controllers from another node", {
+      controllers: controllers.map(formatAddress).join(),
+    });
+    quorum.lookAt(controllers);
+  } catch (error) {
+    search.logger.debug("no other node knows the controllers", { reason: messageOf(error) });
+  }
+}
+
+function othersIn({ brokers }: MetadataImage, { nodeId, listener }: ClusterRecallOptions): Address[] {
+  return [...brokers.values()].flatMap((broker) => {
+    const endpoint = broker.id === nodeId ? undefined : peerEndpoint(broker, listener);
+    return endpoint === undefined ? [] : [{ host: endpoint.host, port: endpoint.port }];
+  });
+}

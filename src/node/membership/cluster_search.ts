@@ -1,0 +1,172 @@
+/**
+ * Finds the cluster of a new node: any live node returns the cluster id, the brokers and the voters of the quorum
+ * (DescribeCluster, DescribeQuorum), so nobody has to type an id.
+ */
+
+import { ClientConnection, type ClientConnectionOptions } from "../../client/connection/connection.ts";
+import { BrokerError, UnreachableError } from "../../client/errors.ts";
+import { messageOf, UsageError } from "../../core/errors.ts";
+import type { Logger } from "../../core/logger.ts";
+import { METADATA_TOPIC } from "../../quorum/files/metadata_log.ts";
+import type { ClientLogin } from "../../security/sasl/client_login.ts";
+import { formatAddress } from "../../platform/network/address.ts";
+import { MEMORY_HOST } from "../../platform/network/compose_networks.ts";
+import { type Address, type Network, NetworkError } from "../../platform/network/network.ts";
+import type { Clock } from "../../platform/platform.ts";
+import { ErrorCode } from "../../protocol/error_codes.ts";
+import { metadata } from "../../protocol/messages/03_metadata.ts";
+import { describeQuorum } from "../../protocol/messages/55_describe_quorum.ts";
+import { describeCluster } from "../../protocol/messages/60_describe_cluster.ts";
+
+/** What a new node needs to know about a cluster. */
+export interface ClusterFacts {
+  readonly clusterId: string;
+  /** The controllers that vote. */
+  readonly controllers: readonly Address[];
+  /** The address of the active controller; null while there is none. */
+  readonly leader: Address | null;
+  /**
+   * The id of the active controller, or -1. Only that node returns all these facts, so a node with this id is running.
+   */
+  readonly leaderId: number;
+  /** Every known node id in use. */
+  readonly takenIds: ReadonlySet<number>;
+}
+
+/** The options of the search. */
+export interface ClusterSearchOptions extends ClientConnectionOptions {
+  readonly clock: Clock;
+  readonly logger: Logger;
+  /** The name of the config that lists the members. Default: cluster.join. */
+  readonly setting?: string;
+  /** How to connect to contacted nodes that are brokers. Default: as for controllers. */
+  readonly brokers?: PeerAccess;
+}
+
+/** The network and login for one kind of nodes. */
+export interface PeerAccess {
+  readonly network: Network;
+  /** Null when they require no authentication. */
+  readonly login: ClientLogin | null;
+}
+
+const FIRST_BACKOFF_MS = 50;
+const MAX_BACKOFF_MS = 1_000;
+/** How often the waiting message is repeated during startup, in milliseconds. */
+const REPEAT_MS = 5_000;
+
+/** Logs what a start waits for: at once, when the reason changes, and again every few seconds. */
+export function waitingLog(
+  { clock, logger }: Pick<ClusterSearchOptions, "clock" | "logger">,
+  message: string,
+) {
+  let last = "";
+  let lastMs = 0;
+  return (reason: string): void => {
+    const nowMs = clock.monotonicMs();
+    if (reason === last && nowMs - lastMs < REPEAT_MS) return;
+    last = reason;
+    lastMs = nowMs;
+    logger.info(message, { reason });
+  };
+}
+
+/** Asks `members` in turn until one answers. Throws `UnreachableError` when none did within `timeoutMs`. */
+export async function findCluster(
+  members: readonly Address[],
+  timeoutMs: number,
+  options: ClusterSearchOptions,
+): Promise<ClusterFacts> {
+  const { clock, timers } = options;
+  const deadlineMs = clock.monotonicMs() + timeoutMs;
+  const logWaiting = waitingLog(options, "waiting for a cluster node to respond before joining");
+  for (let backoffMs = FIRST_BACKOFF_MS;; backoffMs = Math.min(backoffMs * 2, MAX_BACKOFF_MS)) {
+    const reasons: string[] = [];
+    for (const member of members) {
+      try {
+        return await askMember(member, options);
+      } catch (error) {
+        if (error instanceof UsageError) throw error;
+        reasons.push(`${formatAddress(member)}: ${messageOf(error)}`);
+      }
+    }
+    if (clock.monotonicMs() + backoffMs > deadlineMs) {
+      const { setting = "cluster.join" } = options;
+      throw new UnreachableError(`${setting}: no node of the cluster responds (${reasons.join("; ")})`);
+    }
+    logWaiting(reasons.join("; "));
+    await timers.sleep(backoffMs);
+  }
+}
+
+async function askMember(member: Address, options: ClusterSearchOptions): Promise<ClusterFacts> {
+  const connection = await openAny(member, options);
+  try {
+    const isBroker = connection.versionsOf(metadata) !== undefined;
+    const cluster = await connection.send(describeCluster, {
+      includeClusterAuthorizedOperations: false,
+      endpointType: isBroker ? 1 : 2,
+      includeFencedBrokers: isBroker,
+    });
+    checkError("describe the cluster", cluster.errorCode);
+    const quorum = await connection.send(describeQuorum, {
+      topics: [{ topicName: METADATA_TOPIC, partitions: [{ partitionIndex: 0 }] }],
+    });
+    const partition = quorum.topics[0]?.partitions[0];
+    checkError("describe the quorum", quorum.errorCode || (partition?.errorCode ?? 0));
+    const endpoints = new Map(
+      (quorum.nodes ?? []).map(({ nodeId, listeners }) => [nodeId, listeners[0]] as const),
+    );
+    const controllers = [...endpoints.values()].filter((one) => one !== undefined);
+    if (controllers.length === 0 || controllers.some(({ host }) => host === MEMORY_HOST)) {
+      throw new UsageError(
+        `${options.setting ?? "cluster.join"}: ${formatAddress(member)} did not report the addresses of ` +
+          "its controllers; is it a Sluice node?",
+      );
+    }
+    const known = [...partition?.currentVoters ?? [], ...partition?.observers ?? []];
+    return {
+      clusterId: cluster.clusterId,
+      controllers: controllers.map(({ host, port }) => ({ host, port })),
+      leader: endpoints.get(partition?.leaderId ?? -1) ?? null,
+      leaderId: partition?.leaderId ?? -1,
+      takenIds: new Set([
+        ...cluster.brokers.map(({ brokerId }) => brokerId),
+        ...known.map(({ replicaId }) => replicaId),
+      ]),
+    };
+  } finally {
+    connection.close();
+  }
+}
+
+/** Connects to a node that may be a broker or a controller. */
+async function openAny(member: Address, options: ClusterSearchOptions): Promise<ClientConnection> {
+  const open = (access: PeerAccess) => ClientConnection.open(member, { ...options, ...access });
+  const controllers = { network: options.network, login: options.login ?? null };
+  const { brokers = controllers } = options;
+  const isSame = brokers.network === controllers.network && (brokers.login ?? controllers.login) === null;
+  let failure: unknown;
+  for (const access of isSame ? [controllers] : [brokers, controllers]) {
+    try {
+      return await open(access);
+    } catch (error) {
+      if (error instanceof NetworkError && isNobodyThere.has(error.code)) throw error;
+      const isOpen = error instanceof BrokerError && error.code === ErrorCode.ILLEGAL_SASL_STATE;
+      if (isOpen) return await open({ ...access, login: null });
+      failure ??= error;
+    }
+  }
+  throw failure;
+}
+
+/** Errors after which the other kind of access would fail, too. */
+const isNobodyThere: ReadonlySet<string> = new Set(["refused", "unresolved", "timeout"]);
+
+function checkError(what: string, code: number): void {
+  if (code === ErrorCode.NONE) return;
+  const reason = code === ErrorCode.CLUSTER_AUTHORIZATION_FAILED
+    ? "add this node's user to super.users of the cluster; the log of the other node shows the user name"
+    : null;
+  throw new BrokerError(what, code, reason);
+}

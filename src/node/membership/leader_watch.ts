@@ -1,0 +1,63 @@
+/**
+ * Warns when a node has had no quorum leader for a long time, and searches for one, because the node cannot serve
+ * without it.
+ */
+
+import type { PeerTransport } from "../../quorum/peers/peer_transport.ts";
+import type { Logger } from "../../core/logger.ts";
+import type { Timer, Timers } from "../../platform/platform.ts";
+import type { QuorumMember } from "../quorum_member.ts";
+
+/** The time without a leader before the first warning. The interval doubles up to the last value. */
+const FIRST_WARNING_MS = 5_000;
+const LAST_WARNING_MS = 60_000;
+
+export class LeaderWatch {
+  readonly #member: QuorumMember;
+  readonly #transport: PeerTransport;
+  readonly #timers: Timers;
+  readonly #logger: Logger;
+  readonly #recall: () => Promise<void>;
+  #timer: Timer | null = null;
+  #isStopped = false;
+
+  constructor(
+    watched: { readonly member: QuorumMember; readonly transport: PeerTransport },
+    tools: { readonly timers: Timers; readonly logger: Logger; recall(): Promise<void> },
+  ) {
+    this.#member = watched.member;
+    this.#transport = watched.transport;
+    this.#timers = tools.timers;
+    this.#logger = tools.logger;
+    this.#recall = tools.recall;
+  }
+
+  /** Call it when the node joins the quorum. Before that, while it checks its logs, it cannot know a leader. */
+  start(): void {
+    this.#member.quorum.onLeadership(() => this.#look());
+    this.#look();
+  }
+
+  stop(): void {
+    this.#isStopped = true;
+    this.#timer?.cancel();
+  }
+
+  #look(): void {
+    const isLed = this.#member.quorum.leadership.leaderId >= 0;
+    if (isLed || this.#isStopped) {
+      this.#timer?.cancel();
+      this.#timer = null;
+    } else if (this.#timer === null) this.#arm(FIRST_WARNING_MS);
+  }
+
+  #arm(delayMs: number): void {
+    this.#timer = this.#timers.after(delayMs, () => {
+      const voters = this.#member.quorum.voters.map(({ id }) => id).join();
+      const reasons = this.#transport.troubles.join("; ");
+      this.#logger.warn("this node knows no active controller", { voters, reasons });
+      void this.#recall();
+      this.#arm(Math.min(delayMs * 2, LAST_WARNING_MS));
+    });
+  }
+}

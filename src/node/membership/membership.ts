@@ -1,0 +1,241 @@
+/**
+ * Finds the node's id and cluster. From the second start on the data directory has both. Before that they come from
+ * the configs or, without them, from the cluster that the node joins.
+ */
+
+import { type Registrant, registrationRequest } from "../../broker/controller_link/registration.ts";
+import { BrokerConfig } from "../../config/broker_config.ts";
+import { ClientConnection } from "../../client/connection/connection.ts";
+import { UnreachableError } from "../../client/errors.ts";
+import { type MetaProperties, readMetaProperties } from "../../quorum/files/meta_properties.ts";
+import { quorumVoters } from "../../quorum/raft_config.ts";
+import { messageOf, UsageError } from "../../core/errors.ts";
+import { uuidFromRandom } from "../../core/bytes/uuid.ts";
+import { formatAddress, parsePeerAddress } from "../../platform/network/address.ts";
+import type { Address } from "../../platform/network/network.ts";
+import { ErrorCode, errorInfo } from "../../protocol/error_codes.ts";
+import { brokerRegistration } from "../../protocol/messages/62_broker_registration.ts";
+import { type ClusterFacts, type ClusterSearchOptions, findCluster, waitingLog } from "./cluster_search.ts";
+import { interBrokerListener } from "../login/peer_login.ts";
+import { type NodeNotes, readNotes } from "../../data_dir/node_notes.ts";
+import { createHash } from "node:crypto";
+import type { Uuid } from "../../core/ids.ts";
+
+/** The node's place in its cluster, before its listeners are open. */
+export interface Membership {
+  /** The `meta.properties` of the data directory; null on the first start. */
+  readonly existing: MetaProperties | null;
+  /** The cluster that the node joins on its first start; null if it creates a cluster, or has started before. */
+  readonly joining: ClusterFacts | null;
+  readonly roles: readonly string[];
+  readonly notes: NodeNotes;
+  /** Whether the node is new or was started with `--join`, so that an earlier removal does not exclude it. */
+  readonly joins: boolean;
+  /** Where to look for the controllers while none is known from the metadata log. */
+  readonly controllers: readonly Address[];
+}
+
+export type MembershipSearch = ClusterSearchOptions & Parameters<typeof readMetaProperties>[0];
+
+/** How long a node waits for the cluster that it joins, in milliseconds. */
+const FIRST_JOIN_TIMEOUT_MS = 30_000;
+/** If the cluster has this many voters, a new node without configured roles becomes only a broker. */
+const MAX_AUTOMATIC_VOTERS = 5;
+
+/** Finds the node's place. Throws `UsageError` when its directory belongs to another node or cluster. */
+export async function findMembership(
+  config: BrokerConfig,
+  directory: string,
+  search: MembershipSearch,
+): Promise<Membership> {
+  const existing = readMetaProperties(search, directory);
+  const written = readNotes(search.disk, directory);
+  // Without an id, the first start failed before the node became a member of a cluster.
+  const notes = existing === null ? { ...written, controllers: [] } : written;
+  const setting = memberSetting(config, existing);
+  const members = config.get(setting).map((one) => parsePeerAddress(one, setting));
+  const found = members.length === 0 ? null : await lookFor(members, existing, { ...search, setting });
+  if (existing !== null && found !== null && existing.clusterId !== found.clusterId) {
+    throw new UsageError(
+      `cluster.join: ${
+        members.map(formatAddress).join()
+      } is in cluster ${found.clusterId}, but ${directory} ` +
+        `belongs to node ${existing.nodeId} of cluster ${existing.clusterId}: give this node another data ` +
+        `directory, or start it without joining`,
+    );
+  }
+  const wantedId = config.get("cluster.id");
+  if (existing === null && found !== null && wantedId !== null && wantedId !== found.clusterId) {
+    throw new UsageError(
+      `cluster.id: "${wantedId}" does not match the cluster at ${members.map(formatAddress).join()}, ` +
+        `which is ${found.clusterId}; set that id, or none, to join it`,
+    );
+  }
+  const controllers = found?.controllers ?? notes.controllers;
+  const joining = existing === null ? found : null;
+  const joins = existing === null || config.get("cluster.join").length > 0;
+  return { existing, joining, joins, notes, controllers, roles: rolesOf(config, joining) };
+}
+
+/**
+ * The config that lists nodes of the cluster. An unformatted directory has no cluster id, so the listed controllers
+ * provide that too.
+ */
+function memberSetting(config: BrokerConfig, existing: MetaProperties | null) {
+  const isToldApart = existing !== null || config.get("cluster.id") !== null ||
+    config.get("cluster.join").length > 0 || config.get("controller.quorum.voters").length > 0;
+  return isToldApart ? "cluster.join" : "controller.quorum.bootstrap.servers";
+}
+
+/** A first start must reach the cluster; later starts can use their metadata log. */
+async function lookFor(
+  members: readonly Address[],
+  existing: MetaProperties | null,
+  search: ClusterSearchOptions,
+): Promise<ClusterFacts | null> {
+  if (existing === null) return await findCluster(members, FIRST_JOIN_TIMEOUT_MS, search);
+  try {
+    return await findCluster(members, 0, search);
+  } catch (error) {
+    if (!(error instanceof UnreachableError)) throw error;
+    search.logger.info("starting with the cached addresses of the cluster", { reason: messageOf(error) });
+    return null;
+  }
+}
+
+/**
+ * The configured roles. The default is both, or only broker if the voters are other nodes or there are enough of them.
+ */
+function rolesOf(config: BrokerConfig, joining: ClusterFacts | null): readonly string[] {
+  const roles = config.get("process.roles");
+  if (config.statics.has("process.roles")) return roles;
+  const voters = quorumVoters(config);
+  const isNamed = voters.some(({ id }) => id === config.get("node.id"));
+  const isSpare = voters.length > 0 ? !isNamed : (joining?.controllers.length ?? 0) >= MAX_AUTOMATIC_VOTERS;
+  return isSpare ? roles.filter((role) => role !== "controller") : roles;
+}
+
+/**
+ * The id of this node: the configured or stored one, otherwise one above the highest id in use. A new broker claims the
+ * id by registering, so that two nodes that join at the same time get different ids.
+ */
+export async function nodeIdOf(
+  config: BrokerConfig,
+  { existing, joining, roles }: Membership,
+  newcomer: Registrant,
+  search: MembershipSearch,
+): Promise<number> {
+  if (config.statics.has("node.id")) {
+    const id = config.get("node.id");
+    if (id !== joining?.leaderId) return id;
+    throw new UsageError(
+      `node.id: "${id}" is in use by the active controller of the cluster; set another id, or none`,
+    );
+  }
+  if (joining === null) return existing?.nodeId ?? config.get("node.id");
+  const free = Math.max(0, ...joining.takenIds) + 1;
+  return roles.includes("broker") ? await registerAs(free, joining, newcomer, search) : free;
+}
+
+const RETRY_MS = 200;
+const MAX_ATTEMPTS = 50;
+
+async function registerAs(
+  firstId: number,
+  cluster: ClusterFacts,
+  newcomer: Registrant,
+  search: MembershipSearch,
+): Promise<number> {
+  let facts = cluster;
+  let brokerId = firstId;
+  let reason = "no controller is active";
+  const logWaiting = waitingLog(search, "waiting for a node id from the controller");
+  for (let attempt = 0; attempt < MAX_ATTEMPTS; attempt++) {
+    if (facts.leader !== null) {
+      try {
+        const code = await tryId(brokerId, facts, facts.leader, newcomer, search);
+        if (code === ErrorCode.NONE) return brokerId;
+        reason = errorInfo(code).name;
+        if (code === ErrorCode.DUPLICATE_BROKER_REGISTRATION) brokerId++;
+      } catch (error) {
+        reason = messageOf(error);
+      }
+    }
+    logWaiting(reason);
+    await search.timers.sleep(RETRY_MS);
+    facts = await findCluster(facts.controllers, FIRST_JOIN_TIMEOUT_MS, search);
+  }
+  throw new UnreachableError(`cluster.join: failed to get a node id: ${reason}`);
+}
+
+async function tryId(
+  brokerId: number,
+  { clusterId }: ClusterFacts,
+  leader: Address,
+  newcomer: Registrant,
+  search: MembershipSearch,
+): Promise<number> {
+  const connection = await ClientConnection.open(leader, search);
+  try {
+    // The directories get their ids after the node has one; the final registration reports them.
+    const logDirs = [uuidFromRandom((length) => search.random.bytes(length))];
+    const response = await connection.send(
+      brokerRegistration,
+      registrationRequest(newcomer, { brokerId, clusterId, logDirs, previousBrokerEpoch: -1, joins: true }),
+    );
+    return response.errorCode;
+  } finally {
+    connection.close();
+  }
+}
+
+/** Whether this node joined its cluster, on this start or an earlier one, rather than created it. */
+function hasJoined({ joining, notes }: Membership): boolean {
+  return joining !== null || notes.controllers.length > 0;
+}
+
+/** The notes to store for the next start. */
+export function notesOf(membership: Membership, controllerPort: number): NodeNotes {
+  // A node that created its cluster finds the others in its metadata log, and ignores a later --join.
+  const controllers = hasJoined(membership) ? membership.controllers : [];
+  return { ...membership.notes, controllerPort, controllers };
+}
+
+/** The config with the node's id, roles and controllers filled in, for all its parts. */
+export function settledConfig(
+  config: BrokerConfig,
+  nodeId: number,
+  membership: Membership,
+): BrokerConfig {
+  const { roles, controllers } = membership;
+  const statics = new Map(config.statics);
+  const settle = (name: string, text: string) => statics.set(name, { text, origin: "node" });
+  if (!statics.has("node.id")) settle("node.id", String(nodeId));
+  if (!statics.has("broker.id")) settle("broker.id", String(nodeId));
+  if (!statics.has("process.roles")) settle("process.roles", roles.join());
+  if (statics.has("security.inter.broker.protocol") && !statics.has("inter.broker.listener.name")) {
+    settle("inter.broker.listener.name", interBrokerListener(config));
+  }
+  if (controllers.length > 0) {
+    const key = "controller.quorum.bootstrap.servers";
+    if (!statics.has(key)) settle(key, controllers.map(formatAddress).join());
+  }
+  if (hasJoined(membership) && !statics.has("controller.quorum.auto.join.enable")) {
+    settle("controller.quorum.auto.join.enable", "true");
+  }
+  return new BrokerConfig(statics);
+}
+
+/**
+ * The id of a cluster that starts from a list of controllers; undefined without one. Its nodes start at the same time
+ * and cannot ask each other, so each computes it from the list.
+ */
+export function clusterIdOfVoters(config: BrokerConfig): Uuid | undefined {
+  const voters = [...config.get("controller.quorum.voters")].sort().join();
+  if (voters === "") return undefined;
+  let attempt = 0;
+  return uuidFromRandom((length) => {
+    const digest = createHash("sha256").update(`${attempt++}:${voters}`).digest();
+    return new Uint8Array(digest.subarray(0, length));
+  });
+}

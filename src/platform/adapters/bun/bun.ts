@@ -1,0 +1,36 @@
+/** The platform of Bun, which the executable has too. */
+
+import type { Platform } from "../../platform.ts";
+import { awsProviders } from "../aws_providers.ts";
+import { bunNetwork } from "./bun_network.ts";
+import type { BunSockets } from "./bun_sockets.ts";
+import { FsDisk } from "../disk/fs_disk.ts";
+import { http1 } from "../http/http1_server.ts";
+import { isCached } from "../linux_calls.ts";
+import { startNodeHelper } from "../node/node_child.ts";
+import { nodeDatagrams } from "../node/node_datagrams.ts";
+import { nodeLockDirectory } from "../node/node_lock.ts";
+import { systemLookUp } from "../network/system_lookup.ts";
+import { systemRandom } from "../system_random.ts";
+import { systemClock, systemTimers } from "../system_time.ts";
+import { systemTls } from "../network/system_tls.ts";
+
+/** The machine as Bun gives it. */
+export function bunPlatform(): Platform {
+  const { Bun: bun } = globalThis as unknown as { Bun: BunSockets };
+  const network = bunNetwork(bun);
+  return {
+    clock: systemClock,
+    timers: systemTimers,
+    random: systemRandom,
+    disk: new FsDisk(nodeLockDirectory, isCached),
+    network,
+    lookUp: systemLookUp,
+    datagrams: nodeDatagrams,
+    tls: systemTls,
+    startHelper: startNodeHelper,
+    http: http1(network),
+    aws: awsProviders,
+    databases: async () => await (await import("../sqlite.ts")).sqliteDatabases(),
+  };
+}

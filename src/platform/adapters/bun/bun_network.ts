@@ -1,0 +1,164 @@
+/**
+ * TCP and TLS over Bun's own sockets, which move more bytes than its node:net (DESIGN: 999 against 746 MB/s of 16 KiB
+ * appends).
+ */
+
+import { isIP } from "node:net";
+import { AcceptQueue } from "../../network/accept_queue.ts";
+import type {
+  Address,
+  Connection,
+  ConnectOptions,
+  Listener,
+  ListenOptions,
+  Network,
+} from "../../network/network.ts";
+import type { TlsServerSide } from "../../network/tls.ts";
+import type { SocketData } from "./bun_connection.ts";
+import type { BunSocketHandler, BunSockets, BunTcpListener } from "./bun_sockets.ts";
+import { BunTcpConnection } from "./bun_tcp_connection.ts";
+import { upgrade } from "./bun_tls_connection.ts";
+import { connectTimeoutError, networkError, systemError } from "../network/network_errors.ts";
+import type { SystemTlsContext } from "../network/tls_context.ts";
+
+/** What a socket in plain text carries: its connection once it is open, and what to call then. */
+interface TcpData extends SocketData {
+  readonly onOpen: (connection: BunTcpConnection) => void;
+}
+
+const handler: BunSocketHandler<TcpData> = {
+  binaryType: "uint8array",
+  open(socket) {
+    const connection = new BunTcpConnection(socket);
+    socket.data = { connection, onOpen: socket.data.onOpen };
+    socket.data.onOpen(connection);
+  },
+  data: (socket, bytes) => socket.data.connection?.onData(bytes),
+  drain: (socket) => socket.data.connection?.onDrain(),
+  end: (socket) => socket.data.connection?.onEnd(),
+  close: (socket, error) => socket.data.connection?.onClose(error),
+  error: (socket, error) => socket.data.connection?.onClose(error),
+  connectError() {},
+};
+
+/** For a socket that speaks TLS as soon as it is open. Without `data`, Bun makes no copy of the encrypted bytes. */
+function carrier(onOpen: BunSocketHandler<null>["open"]): BunSocketHandler<null> {
+  return {
+    binaryType: "uint8array",
+    open: onOpen,
+    drain() {},
+    end() {},
+    close() {},
+    error() {},
+    connectError() {},
+  };
+}
+
+class BunListener implements Listener {
+  readonly address: Address;
+  readonly #listener: BunTcpListener;
+  readonly #queue: AcceptQueue;
+
+  constructor(listener: BunTcpListener, queue: AcceptQueue) {
+    this.#listener = listener;
+    this.#queue = queue;
+    this.address = { host: listener.hostname, port: listener.port };
+  }
+
+  async accept(): Promise<Connection | null> {
+    const connection = await this.#queue.accept();
+    if (connection instanceof BunTcpConnection) connection.take();
+    return connection;
+  }
+
+  close(): void {
+    this.#listener.stop(false);
+    this.#queue.close();
+  }
+}
+
+/** The machine's TCP through `bun`, the global `Bun`. */
+export function bunNetwork(bun: BunSockets): Network {
+  return {
+    listen({ host: hostname, port }, { tls }: ListenOptions = {}) {
+      const queue = new AcceptQueue();
+      const place = { hostname, port, allowHalfOpen: true };
+      try {
+        const listener = tls === undefined
+          ? bun.listen({
+            ...place,
+            data: { connection: null, onOpen: waitIn(queue) },
+            socket: handler,
+          })
+          : bun.listen({ ...place, data: null, socket: secureAccepts(tls, queue) });
+        return new BunListener(listener, queue);
+      } catch (error) {
+        // Only a name that does not resolve comes without a code.
+        const unresolved = (error as { code?: unknown }).code === undefined && isIP(hostname) === 0;
+        throw networkError(
+          "listen on",
+          { host: hostname, port },
+          unresolved ? systemError("ENOTFOUND") : error,
+        );
+      }
+    },
+
+    connect: (address, options = {}) => connect(bun, address, options),
+  };
+}
+
+function waitIn(queue: AcceptQueue): TcpData["onOpen"] {
+  return (connection) => {
+    connection.wait();
+    queue.offer(connection);
+  };
+}
+
+function secureAccepts(tls: () => TlsServerSide, queue: AcceptQueue): BunSocketHandler<null> {
+  return carrier((socket) => {
+    const { context, clientAuth } = tls();
+    queue.offer(upgrade(socket, context, { clientAuth }));
+  });
+}
+
+/** Bun's connect takes no time limit: a connection that comes too late is closed. */
+function connect(bun: BunSockets, address: Address, { timeoutMs, tls }: ConnectOptions): Promise<Connection> {
+  return new Promise((resolve, reject) => {
+    let opened: Connection | null = null;
+    let late = false;
+    const timer = timeoutMs === undefined ? undefined : setTimeout(() => {
+      late = true;
+      opened?.close();
+      reject(connectTimeoutError(address, timeoutMs));
+    }, timeoutMs);
+    const fail = (error: unknown) => {
+      clearTimeout(timer);
+      opened?.close();
+      reject(networkError("connect to", address, error));
+    };
+    const onReady = (connection: Connection) => {
+      clearTimeout(timer);
+      if (late) connection.close();
+      else resolve(connection);
+    };
+    const place = { hostname: address.host, port: address.port, allowHalfOpen: true };
+    if (tls === undefined) {
+      const onOpen = (connection: BunTcpConnection) => {
+        connection.take();
+        onReady(connection);
+      };
+      return void bun.connect({ ...place, data: { connection: null, onOpen }, socket: handler }).catch(fail);
+    }
+    const socket = carrier((socket) => {
+      if (late) return socket.end();
+      const connection = upgrade(socket, tls.context, { server: address });
+      opened = connection;
+      connection.secured.then((session) => {
+        const refusal = (tls.context as SystemTlsContext).refusal(address, session, tls);
+        if (refusal === null) onReady(connection);
+        else fail(refusal);
+      }).catch(fail);
+    });
+    bun.connect({ ...place, data: null, socket }).catch(fail);
+  });
+}

@@ -1,0 +1,121 @@
+/** Reads and writes with system calls, bypassing Bun, which is only possible without TLS. */
+
+import { readSync } from "node:fs";
+import { assert } from "../../../core/assert.ts";
+import type { FileRange, NetworkError } from "../../network/network.ts";
+import { BunConnection } from "./bun_connection.ts";
+import { onDisk } from "../disk/disk_errors.ts";
+import { FsFile } from "../disk/fs_file.ts";
+import { cork, receive, sendBefore, sendFile, sendUnpaced } from "../linux_calls.ts";
+import { networkError, systemError } from "../network/network_errors.ts";
+
+/** How many bytes of a file are written from memory when the socket accepts none from the file. */
+const PROBE_BYTES = 16384;
+
+const probe = new Uint8Array(PROBE_BYTES);
+
+const PAGE_BYTES = 4096;
+
+export class BunTcpConnection extends BunConnection {
+  /** Whether the peer is on this machine. */
+  #isLocal = false;
+  /** Whether the system may pace what the peer is sent although it need not. */
+  #isPaced = false;
+
+  /**
+   * Pauses until {@link take}. Bun accepts all waiting connections, sometimes hundreds, in one turn of the event
+   * loop, and would read their data in the next one, while others wait.
+   */
+  wait(): void {
+    this.socket.pause();
+  }
+
+  /** Starts to read from the connection. */
+  take(): void {
+    this.settle();
+    this.#isLocal = this.#isPaced = this.local.host === this.remote.host;
+    if (!this.writeEnded) this.socket.resume();
+  }
+
+  readNow(target: Uint8Array): number {
+    return this.isReadUp ? receive(this.socket.fd, target) : 0;
+  }
+
+  writeFile(before: Uint8Array, range: FileRange, behind: Uint8Array): Promise<void> {
+    const { file } = range;
+    assert(file instanceof FsFile, "a file that is sent is one of this machine");
+    if (this.#isPaced && !this.writeEnded) {
+      this.#isPaced = false;
+      sendUnpaced(this.socket.fd);
+    }
+    return file.withDescriptor(async (descriptor) => {
+      const onPage = this.#isLocal ? withFirstBytes(descriptor, range, before) : before;
+      if (onPage === null) throw this.#changed();
+      // Corked, so that the end of the file and the rest arrive together.
+      if (!this.writeEnded && behind.length > 0) cork(this.socket.fd, true);
+      const sent = this.writeEnded || onPage.length === 0 ? 0 : sendBefore(this.socket.fd, onPage);
+      if (sent < onPage.length) {
+        if (!this.writeEnded) cork(this.socket.fd, false);
+        await this.write(onPage.subarray(sent));
+      }
+      for (let done = onPage.length - before.length; done < range.byteLength;) {
+        done += await this.#sendSome(descriptor, range, done);
+      }
+      if (behind.length === 0) return;
+      const wrote = this.writeEnded ? -1 : this.socket.write(behind, 0, behind.length);
+      if (!this.writeEnded) cork(this.socket.fd, false);
+      if (wrote < behind.length) await this.write(behind.subarray(Math.max(0, wrote)));
+    });
+  }
+
+  /**
+   * Sends as much of a file as the socket accepts, from `done` bytes into the range on, and waits when it is full.
+   * Returns the number of bytes. Only a failed write of Bun itself makes it report when there is space again.
+   */
+  async #sendSome(descriptor: number, range: FileRange, done: number): Promise<number> {
+    if (!range.isIntact()) throw this.#changed();
+    const position = range.position + done;
+    const length = range.byteLength - done;
+    const sent = this.writeEnded ? 0 : sendFile(this.socket.fd, descriptor, position, length);
+    if (sent === length) return sent;
+    const wanted = Math.min(PROBE_BYTES, length - sent);
+    const read = readPart(descriptor, range, { from: position + sent, into: probe.subarray(0, wanted) });
+    if (read < wanted) throw this.#changed();
+    const wrote = this.writeEnded ? -1 : this.socket.write(probe, 0, read);
+    if (wrote < 0) throw this.error("write to");
+    if (wrote < read) {
+      cork(this.socket.fd, false);
+      await this.drained();
+    }
+    return sent + wrote;
+  }
+
+  /** The file has changed since its length was sent, so nothing valid can follow. */
+  #changed(): NetworkError {
+    return networkError("write to", this.remote, systemError("ECONNRESET"));
+  }
+}
+
+function readPart(
+  descriptor: number,
+  { file }: FileRange,
+  { from, into }: { readonly from: number; readonly into: Uint8Array },
+): number {
+  return onDisk("read", file.path, () => readSync(descriptor, into, 0, into.length, from));
+}
+
+/**
+ * What goes before a file, and as many of its first bytes as there are up to the next page; null when they cannot be
+ * read. Linux sends at most 16 pages at once from a file. That is a whole segment between processes of one machine when
+ * the first page is whole; a smaller one leaves a reader that has room for two, as Kafka's consumers have, waiting for
+ * 40 ms: the next does not fit, and the system puts off saying that the first was read.
+ */
+function withFirstBytes(descriptor: number, range: FileRange, before: Uint8Array): Uint8Array | null {
+  const missing = Math.min((PAGE_BYTES - range.position % PAGE_BYTES) % PAGE_BYTES, range.byteLength);
+  if (missing === 0) return before;
+  if (!range.isIntact()) return null;
+  const both = new Uint8Array(before.length + missing);
+  both.set(before);
+  const read = readPart(descriptor, range, { from: range.position, into: both.subarray(before.length) });
+  return read < missing ? null : both;
+}

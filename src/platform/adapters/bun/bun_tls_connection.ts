@@ -1,0 +1,83 @@
+/** TLS over a socket of Bun. Bun keeps early writes until the handshake is complete. */
+
+import { isIP } from "node:net";
+import type { Address } from "../../network/network.ts";
+import type { ClientAuth, TlsContext, TlsSession } from "../../network/tls.ts";
+import { BunConnection, type SocketData } from "./bun_connection.ts";
+import type { BunSocket, BunTlsHandler, BunTlsSocket } from "./bun_sockets.ts";
+import type { SystemTlsContext } from "../network/tls_context.ts";
+import { distrustOf, endedError, handshakeError } from "../network/tls_errors.ts";
+
+class BunTlsConnection extends BunConnection {
+  readonly #agreement = Promise.withResolvers<TlsSession>();
+
+  constructor(socket: BunSocket<SocketData>) {
+    super(socket);
+    this.settle();
+    // Optional to await: reads fail as well.
+    this.secured.catch(() => {});
+  }
+
+  get secured(): Promise<TlsSession> {
+    return this.#agreement.promise;
+  }
+
+  onHandshake(socket: BunTlsSocket<SocketData>, isDone: boolean, error: Error | null): void {
+    const isOtherHost = (error as { code?: unknown } | null)?.code === "ERR_TLS_CERT_ALTNAME_INVALID";
+    // Bun always checks the name itself.
+    if (!isDone && !isOtherHost) return this.#agreement.reject(handshakeError(this.remote, error));
+    const peer = socket.getPeerCertificate()?.raw ?? null;
+    this.#agreement.resolve({
+      version: socket.getTLSVersion(),
+      cipher: socket.getCipher()?.name ?? "",
+      peer,
+      distrust: peer === null ? null : distrustOf(error),
+    });
+  }
+
+  override onClose(error: Error | undefined): void {
+    this.#agreement.reject(
+      error === undefined ? endedError(this.remote) : handshakeError(this.remote, error),
+    );
+    super.onClose(error);
+  }
+}
+
+const handler: BunTlsHandler<SocketData> = {
+  binaryType: "uint8array",
+  open(socket) {
+    socket.data.connection = new BunTlsConnection(socket);
+  },
+  handshake(socket, isDone, error) {
+    (socket.data.connection as BunTlsConnection).onHandshake(socket, isDone, error);
+  },
+  data: (socket, bytes) => socket.data.connection?.onData(bytes),
+  drain: (socket) => socket.data.connection?.onDrain(),
+  end: (socket) => socket.data.connection?.onEnd(),
+  close: (socket, error) => socket.data.connection?.onClose(error),
+  error: (socket, error) => socket.data.connection?.onClose(error),
+};
+
+/** Starts TLS on a socket that has just opened, before any data can arrive. */
+export function upgrade(
+  socket: BunSocket<unknown>,
+  context: TlsContext,
+  side: { readonly clientAuth: ClientAuth } | { readonly server: Address },
+): BunTlsConnection {
+  const data: SocketData = { connection: null };
+  const isServer = "clientAuth" in side;
+  const names = !isServer && isIP(side.server.host) === 0 ? { serverName: side.server.host } : {};
+  socket.upgradeTLS({
+    isServer,
+    tls: {
+      // Contexts come from the platform that this network belongs to.
+      secureContext: (context as SystemTlsContext).secure.context,
+      requestCert: isServer ? side.clientAuth !== "none" : true,
+      rejectUnauthorized: isServer && side.clientAuth === "required",
+      ...names,
+    },
+    data,
+    socket: handler,
+  });
+  return data.connection as BunTlsConnection;
+}

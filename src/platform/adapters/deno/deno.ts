@@ -1,0 +1,43 @@
+/** The platform of Deno. */
+
+import type { Platform } from "../../platform.ts";
+import { awsProviders } from "../aws_providers.ts";
+import { startDenoHelper } from "./deno_child.ts";
+import { denoHttp } from "./deno_http.ts";
+import { denoLockDirectory } from "./deno_lock.ts";
+import { denoNetwork } from "./deno_network.ts";
+import { FsDisk } from "../disk/fs_disk.ts";
+import { isCached } from "../linux_calls.ts";
+import { NetworkLook } from "./network_look.ts";
+import { nodeDatagrams } from "../node/node_datagrams.ts";
+import { systemLookUp } from "../network/system_lookup.ts";
+import { systemRandom } from "../system_random.ts";
+import { systemClock, systemTimers } from "../system_time.ts";
+import { systemTls } from "../network/system_tls.ts";
+import { TurnQueue } from "./turn_queue.ts";
+
+const turnQueue = new TurnQueue({
+  nextTurn: (task) => void setImmediate(task),
+  afterNetwork: new NetworkLook().after,
+  nowMs: () => performance.now(),
+});
+
+/** The machine as Deno gives it. */
+export function denoPlatform(): Platform {
+  return {
+    clock: systemClock,
+    timers: { ...systemTimers, yield: (isShort) => turnQueue.next(isShort) },
+    random: systemRandom,
+    disk: new FsDisk(denoLockDirectory, isCached),
+    network: denoNetwork,
+    lookUp: systemLookUp,
+    datagrams: nodeDatagrams,
+    tls: systemTls,
+    ...(Deno.permissions.querySync({ name: "run" }).state === "granted"
+      ? { startHelper: startDenoHelper }
+      : {}),
+    http: denoHttp,
+    aws: awsProviders,
+    databases: async () => await (await import("../sqlite.ts")).sqliteDatabases(),
+  };
+}

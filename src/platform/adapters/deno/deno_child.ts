@@ -1,0 +1,67 @@
+/** Child processes in Deno. */
+
+import type { ChildProcess, ChildSignal } from "../../process.ts";
+import { readerOf } from "../process/child_output.ts";
+import { hasProcessGroups, killGroup, signalChild } from "../process/child_signals.ts";
+import { programEntry, runningExecutable } from "../program_entry.ts";
+
+/** Once an upgrade has replaced the file, systems give another path, which leads nowhere. */
+const EXECUTABLE = Deno.execPath();
+
+/** The words that start this program: the executable, or Deno with the module that it began with. */
+function thisProgram(): readonly [string, ...string[]] {
+  return Deno.build.standalone ? [EXECUTABLE] : [EXECUTABLE, "run", "-A", Deno.mainModule];
+}
+
+/** See `Process.startAgain`. */
+export function startDenoAgain(
+  args: readonly string[],
+  environment: Readonly<Record<string, string>>,
+  { isGroup = false }: { readonly isGroup?: boolean } = {},
+): ChildProcess {
+  return start([...thisProgram(), ...args], environment, isGroup);
+}
+
+/** See `Platform.startHelper`. */
+export function startDenoHelper(args: readonly string[]): ChildProcess {
+  const entry = Deno.build.standalone ? [] : ["run", "-A", "--no-check", programEntry() ?? Deno.mainModule];
+  return start([runningExecutable(EXECUTABLE), ...entry, ...args], {});
+}
+
+function start(
+  [command, ...args]: readonly string[],
+  environment: Readonly<Record<string, string>>,
+  isGroup = false,
+): ChildProcess {
+  const child = new Deno.Command(command!, {
+    args,
+    env: environment,
+    stdin: "piped",
+    stdout: "piped",
+    stderr: "piped",
+    detached: isGroup && hasProcessGroups,
+  }).spawn();
+  const input = child.stdin.getWriter();
+  let hasEnded = false;
+  const ended = child.status.then(({ code }) => {
+    hasEnded = true;
+    if (isGroup) killGroup(child.pid);
+    return code;
+  });
+  const kill = (signal: ChildSignal) => {
+    try {
+      if (!hasEnded) child.kill(signal);
+    } catch {
+      // It ended a moment ago.
+    }
+  };
+  const endInput = () => void input.close().catch(() => {});
+  return {
+    pid: child.pid,
+    stdout: readerOf(child.stdout),
+    stderr: readerOf(child.stderr),
+    ended,
+    write: (bytes) => input.write(bytes).catch(() => {}),
+    signal: (signal) => signalChild({ kill, endInput }, signal),
+  };
+}

@@ -1,0 +1,79 @@
+/**
+ * Plain HTTP with Deno.serve. On Deno, a small REST produce takes 1.8 times the processor time with our own server,
+ * which serves TLS here and everything on the other runtimes.
+ */
+
+import type { Http, HttpHandler, HttpRequestInfo, HttpServer, HttpTls } from "../../http.ts";
+import type { Address } from "../../network/network.ts";
+import { denoNetwork } from "./deno_network.ts";
+import { http1 } from "../http/http1_server.ts";
+import { fetchAnswer, fetchDirect, receiveAnswer } from "../http/http_client.ts";
+import { networkError, plainHost } from "../network/network_errors.ts";
+import { systemTimers } from "../system_time.ts";
+
+class DenoHttpServer implements HttpServer {
+  readonly address: Address;
+  readonly #server: Deno.HttpServer<Deno.NetAddr>;
+
+  constructor(server: Deno.HttpServer<Deno.NetAddr>) {
+    this.address = { host: plainHost(server.addr.hostname), port: server.addr.port };
+    this.#server = server;
+  }
+
+  /** Deno tells nothing of its connections. */
+  closeIdle(): boolean {
+    return false;
+  }
+
+  /**
+   * Deno cannot abort open requests once a server shuts down, because its signal fails then, so they are left alone.
+   */
+  stop(graceMs: number): Promise<void> {
+    return new Promise((resolve) => {
+      const timer = systemTimers.after(graceMs, resolve);
+      void this.#server.shutdown().then(() => {
+        timer.cancel();
+        resolve();
+      });
+    });
+  }
+}
+
+/** Finds the sender of a request only when it is needed. */
+class DenoRequestInfo implements HttpRequestInfo {
+  readonly #info: Deno.ServeHandlerInfo<Deno.NetAddr>;
+
+  constructor(info: Deno.ServeHandlerInfo<Deno.NetAddr>) {
+    this.#info = info;
+  }
+
+  get remote(): Address {
+    const { hostname, port } = this.#info.remoteAddr;
+    return { host: plainHost(hostname), port };
+  }
+}
+
+/** HTTP as Deno serves it. */
+export const denoHttp: Http = {
+  async serve(address: Address, handler: HttpHandler, tls?: HttpTls): Promise<HttpServer> {
+    // Deno.serve supports neither client certificates nor new certificates.
+    if (tls !== undefined) return await http1(denoNetwork).serve(address, handler, tls);
+    try {
+      const server = Deno.serve(
+        {
+          hostname: address.host,
+          port: address.port,
+          onListen() {},
+          onError: () => new Response(null, { status: 500 }),
+        },
+        (request, info) => handler(request, new DenoRequestInfo(info)),
+      );
+      return new DenoHttpServer(server);
+    } catch (error) {
+      throw networkError("listen on", address, error);
+    }
+  },
+  fetch: fetchAnswer,
+  fetchDirect,
+  receive: receiveAnswer,
+};

@@ -1,0 +1,147 @@
+/** TCP in Deno. It reads directly into the caller's buffer and so is about twice as fast as node:net there. */
+
+import { assert } from "../../../core/assert.ts";
+import {
+  type Address,
+  type Connection,
+  type FileRange,
+  type Listener,
+  type Network,
+  NetworkError,
+} from "../../network/network.ts";
+import type { TlsServerSide } from "../../network/tls.ts";
+import { sendThrough } from "../network/file_sender.ts";
+import { closedError, connectTimeoutError, networkError, plainHost } from "../network/network_errors.ts";
+import { acceptSecurely, connectSecurely } from "../node/node_tls_connection.ts";
+
+function addressOf({ hostname, port }: Deno.NetAddr): Address {
+  return { host: plainHost(hostname), port };
+}
+
+class DenoConnection implements Connection {
+  readonly local: Address;
+  readonly remote: Address;
+  readonly copiesFiles = true;
+  readonly #conn: Deno.TcpConn;
+  #closed = false;
+
+  constructor(conn: Deno.TcpConn) {
+    this.#conn = conn;
+    this.local = addressOf(conn.localAddr);
+    this.remote = addressOf(conn.remoteAddr);
+    try {
+      conn.setNoDelay(true);
+      conn.setKeepAlive(true);
+    } catch {
+      // The peer has already disconnected: the first read reports it.
+    }
+  }
+
+  async read(target: Uint8Array): Promise<number> {
+    assert(target.length > 0, "a read needs room for at least one byte");
+    try {
+      return await this.#conn.read(target) ?? 0;
+    } catch (error) {
+      throw this.#failure("read from", error);
+    }
+  }
+
+  async write(bytes: Uint8Array): Promise<void> {
+    try {
+      let done = await this.#conn.write(bytes);
+      while (done < bytes.length) done += await this.#conn.write(bytes.subarray(done));
+    } catch (error) {
+      throw this.#failure("write to", error);
+    }
+  }
+
+  async writeFile(before: Uint8Array, range: FileRange, behind: Uint8Array): Promise<void> {
+    try {
+      await sendThrough((bytes) => this.#conn.write(bytes), { before, range, behind });
+    } catch (error) {
+      throw this.#failure("write to", error);
+    }
+  }
+
+  async closeWrite(): Promise<void> {
+    try {
+      await this.#conn.closeWrite();
+    } catch (error) {
+      throw this.#failure("end writing to", error);
+    }
+  }
+
+  #failure(action: string, cause: unknown): NetworkError {
+    return this.#closed ? closedError(action, this.remote) : networkError(action, this.remote, cause);
+  }
+
+  close(): void {
+    if (this.#closed) return;
+    this.#closed = true;
+    this.#conn.close();
+  }
+}
+
+class DenoListener implements Listener {
+  readonly address: Address;
+  readonly #listener: Deno.TcpListener;
+  readonly #tls: (() => TlsServerSide) | undefined;
+  #closed = false;
+
+  /** Deno's own listener for TLS takes no client certificates. */
+  constructor(listener: Deno.TcpListener, tls: (() => TlsServerSide) | undefined) {
+    this.#listener = listener;
+    this.#tls = tls;
+    this.address = addressOf(listener.addr);
+  }
+
+  async accept(): Promise<Connection | null> {
+    while (true) {
+      try {
+        const connection = new DenoConnection(await this.#listener.accept());
+        return this.#tls === undefined ? connection : acceptSecurely(connection, this.#tls());
+      } catch (error) {
+        if (this.#closed) return null;
+        // The peer closed the connection before it was accepted.
+        if (!(error instanceof Deno.errors.ConnectionAborted)) {
+          throw networkError("accept on", this.address, error);
+        }
+      }
+    }
+  }
+
+  close(): void {
+    if (this.#closed) return;
+    this.#closed = true;
+    this.#listener.close();
+  }
+}
+
+/** The machine's TCP. */
+export const denoNetwork: Network = {
+  listen(address, { tls } = {}) {
+    try {
+      return new DenoListener(Deno.listen({ hostname: address.host, port: address.port }), tls);
+    } catch (error) {
+      throw networkError("listen on", address, error);
+    }
+  },
+
+  async connect(address, options = {}) {
+    const { timeoutMs, tls } = options;
+    const expiry = new AbortController();
+    const timer = timeoutMs === undefined ? undefined : setTimeout(() => expiry.abort(), timeoutMs);
+    try {
+      const { host: hostname, port } = address;
+      const connection = new DenoConnection(await Deno.connect({ hostname, port, signal: expiry.signal }));
+      if (tls === undefined) return connection;
+      expiry.signal.addEventListener("abort", () => connection.close());
+      return await connectSecurely(connection, address, tls);
+    } catch (error) {
+      if (expiry.signal.aborted) throw connectTimeoutError(address, timeoutMs ?? 0);
+      throw networkError("connect to", address, error);
+    } finally {
+      clearTimeout(timer);
+    }
+  },
+};

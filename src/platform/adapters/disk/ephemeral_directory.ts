@@ -1,0 +1,36 @@
+/** Directories for data that ends with its broker. */
+
+import * as fs from "node:fs";
+import { dirname, join } from "node:path";
+import process from "node:process";
+import type { Disk } from "../../disk.ts";
+import { makeTemporaryDirectory } from "./temporary_directory.ts";
+
+const PREFIX = "sluice-ephemeral-";
+
+/** Creates an empty directory for the data of one broker, and removes those of killed processes. */
+export function makeEphemeralDirectory(disk: Disk): string {
+  const path = makeTemporaryDirectory(PREFIX);
+  const parent = dirname(path);
+  for (const name of fs.readdirSync(parent)) {
+    if (name.startsWith(PREFIX)) removeAbandoned(join(parent, name), disk);
+  }
+  disk.skipSyncsIn?.(path);
+  return path;
+}
+
+/**
+ * A broker writes its process id into the lock file once it has the lock, and empties the file when it stops. So an
+ * empty file belongs to a starting broker, and one with text but without a lock to a killed process.
+ */
+function removeAbandoned(path: string, disk: Disk): void {
+  try {
+    const { uid } = fs.lstatSync(path);
+    if (uid !== (process.getuid?.() ?? uid) || fs.statSync(join(path, ".lock")).size === 0) return;
+    const lock = disk.lockDirectory(path);
+    disk.remove(path);
+    lock.release();
+  } catch {
+    // A broker uses it, or another process removes it.
+  }
+}

@@ -1,0 +1,275 @@
+/** The disk over node:fs, which Deno, Bun and Node share. Only the directory lock differs between runtimes. */
+
+import { execFile } from "node:child_process";
+import * as fs from "node:fs";
+import { dirname, join } from "node:path";
+import process from "node:process";
+import {
+  type DirectoryEntry,
+  type DirectoryLock,
+  type Disk,
+  DiskError,
+  type DiskFile,
+  type DiskSpace,
+  type OpenOptions,
+} from "../../disk.ts";
+import { WritesInTurn } from "../../writes_in_turn.ts";
+import { diskError, onDisk } from "./disk_errors.ts";
+import { opened, settled, writtenTo } from "./fs_calls.ts";
+import { FsMount } from "./fs_mount.ts";
+import { type FileTools, FsFile, type IsCached } from "./fs_file.ts";
+import { ScarceFiles } from "./scarce_files.ts";
+import { SharedFlush } from "./shared_flush.ts";
+import { SpareFiles } from "./spare_files.ts";
+
+/** Takes the lock of a directory; fails with "locked" when another holds it. */
+export type LockDirectory = (path: string) => DirectoryLock;
+
+/** The soft limit of this process, which both runtimes raise as far as they may when they start; 0 if not known. */
+function openFilesLimit(): number {
+  try {
+    const limits = fs.readFileSync("/proc/self/limits", "utf8");
+    return Number(/^Max open files\s+(\d+)/m.exec(limits)?.[1] ?? 0);
+  } catch {
+    return 0;
+  }
+}
+
+/** Linux has a new random id after each boot; other systems have none. */
+function bootId(): string | undefined {
+  try {
+    return fs.readFileSync("/proc/sys/kernel/random/boot_id", "utf8").trim() || undefined;
+  } catch {
+    return undefined;
+  }
+}
+
+/** Makes a directory; false when something has its name or its parent is missing. */
+function isMade(path: string): boolean {
+  try {
+    fs.mkdirSync(path);
+    return true;
+  } catch (error) {
+    if (["EEXIST", "ENOENT"].includes((error as NodeJS.ErrnoException).code ?? "")) return false;
+    throw error;
+  }
+}
+
+/** Syncs whole file systems, with a separate process, because no runtime has a call for it. */
+function syncFileSystems(paths: readonly string[]): Promise<void> {
+  return settled((done) => execFile("sync", ["-f", ...paths], done));
+}
+
+function deviceOf(path: string): number {
+  return onDisk("sync directory", path, () => fs.statSync(path).dev);
+}
+
+/** The machine's file systems. */
+export class FsDisk implements Disk, FileTools {
+  readonly openFilesLimit = openFilesLimit();
+  readonly bootId = bootId();
+  readonly mount = new FsMount();
+  readonly lockDirectory: LockDirectory;
+  /** Two at once would share `path.tmp`. */
+  readonly #atomicWrites = new WritesInTurn();
+
+  readonly isCached: IsCached | null;
+  #together: SharedFlush | null = null;
+  /** The file systems that a shared sync covers. The metadata log may be on another one. */
+  #sharedDevices: readonly number[] = [];
+  readonly #unsynced: string[] = [];
+  readonly #spare = new SpareFiles();
+  readonly #scarce = new ScarceFiles(this.#spare);
+
+  constructor(lockDirectory: LockDirectory, isCached: IsCached | null = null) {
+    this.lockDirectory = lockDirectory;
+    this.isCached = isCached;
+  }
+
+  skipSyncsIn(path: string): void {
+    this.#unsynced.push(path);
+  }
+
+  mustSync(path: string): boolean {
+    return !this.#unsynced.some((directory) => path.startsWith(directory));
+  }
+
+  onScarceFiles(close: () => boolean): () => void {
+    return this.#scarce.add(close);
+  }
+
+  setFilesAside(count: number): number {
+    return this.openFilesLimit === 0 ? 0 : this.#spare.fill(count, this.openFilesLimit);
+  }
+
+  open(path: string, options: OpenOptions = {}): DiskFile {
+    const { O_RDONLY, O_RDWR, O_CREAT, O_EXCL } = fs.constants;
+    if (options.readOnly === true) return this.#open(path, O_RDONLY);
+    const create = options.create === true || options.exclusive === true;
+    const flags = O_RDWR | (create ? O_CREAT : 0) | (options.exclusive === true ? O_EXCL : 0);
+    return this.#open(path, flags);
+  }
+
+  #open(path: string, flags: number): FsFile {
+    return this.#scarce.open(() => new FsFile(path, flags, this));
+  }
+
+  readFile(path: string): Uint8Array<ArrayBuffer> {
+    const { buffer, byteOffset, byteLength } = this.#scarce.open(() =>
+      onDisk("read", path, () => fs.readFileSync(path))
+    );
+    return new Uint8Array(buffer as ArrayBuffer, byteOffset, byteLength);
+  }
+
+  writeFileAtomic(path: string, bytes: Uint8Array): Promise<void> {
+    const content = bytes.slice();
+    return this.#atomicWrites.run(path, async () => {
+      await this.#scarce.openAside(() => this.#replaceFile(path, content));
+      await this.syncDirectory(dirname(path));
+    });
+  }
+
+  /**
+   * Everything runs in other threads: before rename(2) returns, the system frees the blocks of the replaced file,
+   * which takes up to 25 ms where each is reported to the device (mount option discard). Creating and closing
+   * sometimes wait for the journal.
+   */
+  async #replaceFile(path: string, bytes: Uint8Array): Promise<void> {
+    const temporary = `${path}.tmp`;
+    try {
+      await this.#writeDurably(temporary, bytes);
+      await settled((done) => fs.rename(temporary, path, done));
+    } catch (error) {
+      this.#discard(temporary);
+      throw diskError("replace", path, error);
+    }
+  }
+
+  /** Writes and syncs the whole content of a file, which may exist. */
+  async #writeDurably(path: string, bytes: Uint8Array): Promise<void> {
+    const descriptor = await opened(path, "w");
+    try {
+      for (let done = 0; done < bytes.length;) done += await writtenTo(descriptor, bytes, { done });
+      if (!this.mustSync(path)) return;
+      await this.syncShared();
+      await settled((done) => fs.fdatasync(descriptor, done));
+    } finally {
+      await settled((done) => fs.close(descriptor, done));
+    }
+  }
+
+  #discard(path: string): void {
+    try {
+      fs.rmSync(path, { force: true });
+    } catch {
+      // The first error is more informative.
+    }
+  }
+
+  exists(path: string): boolean {
+    return fs.existsSync(path);
+  }
+
+  list(path: string): DirectoryEntry[] {
+    const entries = this.#scarce.open(() =>
+      onDisk("list", path, () => fs.readdirSync(path, { withFileTypes: true }))
+    );
+    return entries
+      .map((entry) => ({ name: entry.name, isDirectory: this.#isDirectory(path, entry) }))
+      .sort((a, b) => a.name < b.name ? -1 : a.name > b.name ? 1 : 0);
+  }
+
+  /** A link to a directory counts as one: operators move partitions between volumes with them. */
+  #isDirectory(parent: string, entry: fs.Dirent): boolean {
+    if (!entry.isSymbolicLink()) return entry.isDirectory();
+    return fs.statSync(join(parent, entry.name), { throwIfNoEntry: false })?.isDirectory() ?? false;
+  }
+
+  fileSize(path: string): number {
+    return onDisk("stat", path, () => fs.statSync(path).size);
+  }
+
+  modifiedMs(path: string): number {
+    return onDisk("stat", path, () => Math.floor(fs.statSync(path).mtimeMs));
+  }
+
+  makeDirectory(path: string): void {
+    onDisk("make directory", path, () => {
+      // Making parents costs the runtimes several calls, and nearly always there are some.
+      if (isMade(path)) return;
+      if (fs.statSync(path, { throwIfNoEntry: false })?.isDirectory() === false) {
+        throw new DiskError(
+          "not-a-directory",
+          path,
+          `create directory ${path}: a file with this name exists`,
+        );
+      }
+      fs.mkdirSync(path, { recursive: true });
+    });
+  }
+
+  rename(from: string, to: string): void {
+    onDisk(`rename to ${to}`, from, () => fs.renameSync(from, to));
+  }
+
+  remove(path: string): void {
+    onDisk("remove", path, () => fs.rmSync(path, { recursive: true, force: true }));
+  }
+
+  async removeAside(path: string): Promise<void> {
+    try {
+      await settled((done) => fs.rm(path, { recursive: true, force: true }, done));
+    } catch (error) {
+      throw diskError("remove", path, error);
+    }
+  }
+
+  async syncDirectory(path: string): Promise<void> {
+    if (!this.mustSync(path)) return;
+    const isShared = this.#together !== null && this.#sharedDevices.includes(deviceOf(path));
+    if (isShared && await this.syncShared()) return;
+    await this.#scarce.openAside(() => this.#syncDirectory(path));
+  }
+
+  async #syncDirectory(path: string): Promise<void> {
+    // Windows opens no directories as files, and journals what happens to them.
+    if (process.platform === "win32") return;
+    try {
+      const descriptor = await opened(path, "r");
+      try {
+        await settled((done) => fs.fsync(descriptor, done));
+      } finally {
+        await settled((done) => fs.close(descriptor, done));
+      }
+    } catch (error) {
+      throw diskError("sync directory", path, error);
+    }
+  }
+
+  async syncTogether(paths: readonly string[], atOnce: number): Promise<boolean> {
+    if (process.platform !== "linux" || !paths.some((path) => this.mustSync(path))) return false;
+    this.#together = new SharedFlush(() => syncFileSystems(paths));
+    if (!await this.syncShared()) return false;
+    this.#sharedDevices = paths.map(deviceOf);
+    this.#scarce.raiseLimit(atOnce);
+    return true;
+  }
+
+  async syncShared(): Promise<boolean> {
+    if (this.#together === null) return false;
+    try {
+      await this.#together.flush();
+      return true;
+    } catch {
+      // The system has no such command, or no file to start it. Or a disk has failed, which each file's sync will tell.
+      return false;
+    }
+  }
+
+  space(path: string): DiskSpace {
+    return onDisk("get the free space of", path, () => {
+      const { bsize, blocks, bavail } = fs.statfsSync(path);
+      return { totalBytes: bsize * blocks, freeBytes: bsize * bavail };
+    });
+  }
+}

@@ -1,0 +1,39 @@
+/**
+ * The content of a directory's `.lock` file: the process id, only for the error message of the next process. The lock
+ * itself is the kernel's (flock), so Deno and Bun exclude each other and a dead process holds no lock.
+ */
+
+import process from "node:process";
+import { decodeUtf8, encodeUtf8 } from "../../../core/bytes/bytes.ts";
+import { DiskError } from "../../disk.ts";
+
+/** A lock file is never read beyond this. */
+export const HOLDER_BYTES = 32;
+
+/** The text for this process's lock file. */
+export function holderText(): Uint8Array {
+  return encodeUtf8(`${process.pid}\n`);
+}
+
+function holderId(content: Uint8Array): number | null {
+  const text = /^\d+/.exec(decodeUtf8(content, 0, content.length))?.[0];
+  return text === undefined ? null : Number(text);
+}
+
+/** Whether the process that wrote `content` is another one and runs. */
+export function isAlive(content: Uint8Array): boolean {
+  const id = holderId(content);
+  if (id === null || id === process.pid) return false;
+  try {
+    return process.kill(id, 0);
+  } catch {
+    return false;
+  }
+}
+
+/** The error of a second process; `content` is what the first one wrote. */
+export function lockedError(path: string, content: Uint8Array): DiskError {
+  const id = holderId(content);
+  const who = id === null ? "another process" : `process ${id}`;
+  return new DiskError("locked", path, `lock ${path}: ${who} is using it`);
+}

@@ -1,0 +1,67 @@
+/**
+ * Handles the limit of open files: closes files that can be closed when the limit is reached, and limits how many
+ * files other threads open at the same time.
+ */
+
+import { LimitedRuns } from "../../../core/work/limited_runs.ts";
+import { DiskError } from "../../disk.ts";
+import type { SpareFiles } from "./spare_files.ts";
+
+/**
+ * How many small files are written at the same time. With many more, their threads return results faster than the
+ * event loop handles them, and other work waits for up to a quarter of a second.
+ */
+const OPENED_ASIDE = 8;
+
+export class ScarceFiles {
+  readonly #closers = new Set<() => boolean>();
+  readonly #spare: SpareFiles;
+  readonly #aside = new LimitedRuns(OPENED_ASIDE);
+
+  constructor(spare: SpareFiles) {
+    this.#spare = spare;
+  }
+
+  /** Adds a function that closes some files and returns whether it did. The returned function removes it. */
+  add(close: () => boolean): () => void {
+    this.#closers.add(close);
+    return () => this.#closers.delete(close);
+  }
+
+  /** Runs `task`, which opens a file, and repeats it when other files could be closed. */
+  open<T>(task: () => T): T {
+    while (true) {
+      try {
+        return task();
+      } catch (error) {
+        if (!this.#closeSome(error)) throw error;
+      }
+    }
+  }
+
+  /** The same for tasks in other threads, of which only some run at a time. */
+  openAside<T>(task: () => Promise<T>): Promise<T> {
+    return this.#aside.run(async () => {
+      while (true) {
+        try {
+          return await task();
+        } catch (error) {
+          if (!this.#closeSome(error)) throw error;
+        }
+      }
+    });
+  }
+
+  /**
+   * Runs so many tasks at a time from now on, for a shutdown. Their files stay open until a sync of the whole file system
+   * has ended, and only those that wait together share that sync.
+   */
+  raiseLimit(atOnce: number): void {
+    this.#aside.raise(atOnce);
+  }
+
+  #closeSome(error: unknown): boolean {
+    if (!(error instanceof DiskError) || error.code !== "too-many-files") return false;
+    return [...this.#closers].some((close) => close()) || this.#spare.closeOne();
+  }
+}

@@ -1,0 +1,41 @@
+/**
+ * Sends requests with own keys and trusted certificates, or past the proxy of the environment. `fetch` supports neither
+ * on any of the runtimes.
+ */
+
+import { Agent, type IncomingMessage, request as httpRequest } from "node:http";
+import { request as httpsRequest } from "node:https";
+import { Readable } from "node:stream";
+import type { HttpCredentials } from "../../http.ts";
+
+/** Statuses without a body, as the Fetch standard requires. */
+const WITHOUT_BODY = [204, 205, 304];
+
+/** Sends a request and resolves when the head of the response has arrived. Follows no redirects. */
+export async function directRequest(
+  request: Request,
+  { key, chain, trusted }: HttpCredentials = { key: null, chain: null, trusted: null },
+): Promise<Response> {
+  const body = new Uint8Array(await request.arrayBuffer());
+  const options = {
+    method: request.method,
+    headers: { ...Object.fromEntries(request.headers), "content-length": String(body.length) },
+    signal: request.signal,
+    // As Java's trust stores: each certificate in them is trusted, not only those that sign themselves.
+    allowPartialTrustChain: true,
+    ...(key === null ? {} : { key }),
+    ...(chain === null ? {} : { cert: chain }),
+    ...(trusted === null ? {} : { ca: trusted }),
+  };
+  const answer = await new Promise<IncomingMessage>((resolve, reject) => {
+    const sent = request.url.startsWith("https:")
+      ? httpsRequest(request.url, options, resolve)
+      : httpRequest(request.url, { ...options, agent: new Agent() }, resolve);
+    sent.on("error", reject).end(body);
+  });
+  const status = answer.statusCode ?? 500;
+  const headers = new Headers();
+  for (const [name, value] of Object.entries(answer.headers)) headers.set(name, String(value));
+  const content = Readable.toWeb(answer) as ReadableStream<Uint8Array>;
+  return new Response(WITHOUT_BODY.includes(status) ? null : content, { status, headers });
+}

@@ -1,0 +1,179 @@
+/** Reads the requests of a connection as HTTP/1.1 has them (RFC 9112), one after the other. */
+
+import { Buffer } from "node:buffer";
+import type { Connection } from "../../network/network.ts";
+
+/** The largest head of a request; the handler may allow less. */
+const MAX_HEAD_BYTES = 65_536;
+const MAX_LINE_BYTES = 4_096;
+const FIRST_BYTES = 4_096;
+const MAX_PART_BYTES = 65_536;
+
+type Bytes = Uint8Array<ArrayBuffer>;
+
+/** The request is invalid; has the status for the response. */
+export class BadRequestError extends Error {
+  override readonly name = "BadRequestError";
+  readonly status: number;
+
+  constructor(status: number, message: string) {
+    super(message);
+    this.status = status;
+  }
+}
+
+/** The head of a request. */
+export interface RequestHead {
+  readonly method: string;
+  /** As received. */
+  readonly target: string;
+  readonly headers: Headers;
+  /** Whether the client wants to keep the connection. */
+  readonly isKept: boolean;
+  readonly isHttp10: boolean;
+}
+
+/** The body of a request: complete if it has already arrived, otherwise its parts. */
+export type RequestBody = Bytes | AsyncGenerator<Bytes, void> | null;
+
+export class Http1Input {
+  readonly #connection: Connection;
+  #space: Bytes = new Uint8Array(FIRST_BYTES);
+  #from = 0;
+  #to = 0;
+  #reading: Promise<boolean> | null = null;
+
+  constructor(connection: Connection) {
+    this.#connection = connection;
+  }
+
+  /** How many received bytes are unread. */
+  get waitingBytes(): number {
+    return this.#to - this.#from;
+  }
+
+  /** Waits for more bytes; false when no more come. */
+  more(): Promise<boolean> {
+    return this.#reading ??= this.#read().finally(() => this.#reading = null);
+  }
+
+  async #read(): Promise<boolean> {
+    const { length } = this.#space;
+    this.#makeRoom(this.waitingBytes === length ? 2 * length : length);
+    const count = await this.#connection.read(this.#space.subarray(this.#to));
+    this.#to += count;
+    return count > 0;
+  }
+
+  /** The head of the next request; null when the client has ended. Throws {@link BadRequestError}. */
+  async head(): Promise<RequestHead | null> {
+    let text = await this.#until("\r\n\r\n", MAX_HEAD_BYTES);
+    // Some old clients end a body with an empty line.
+    while (text?.startsWith("\r\n")) text = text.slice(2) || await this.#until("\r\n\r\n", MAX_HEAD_BYTES);
+    return text === null ? null : headOf(text);
+  }
+
+  /** The body of a request. Throws {@link BadRequestError} for ambiguous heads. */
+  body({ headers, isHttp10 }: RequestHead): RequestBody {
+    const encoding = headers.get("transfer-encoding");
+    const length = headers.get("content-length");
+    if (encoding !== null) {
+      if (length !== null || isHttp10) {
+        throw new BadRequestError(400, "the request has conflicting body lengths");
+      }
+      if (encoding.toLowerCase() !== "chunked") {
+        throw new BadRequestError(
+          501,
+          `unsupported transfer-encoding "${encoding}"; expected chunked`,
+        );
+      }
+      return this.#chunks();
+    }
+    if (length === null || length === "0") return null;
+    if (!/^\d{1,15}$/.test(length)) throw new BadRequestError(400, `invalid content-length "${length}"`);
+    const bytes = Number(length);
+    return bytes <= this.waitingBytes ? this.#take(bytes) : this.#parts(bytes);
+  }
+
+  async *#parts(length: number): AsyncGenerator<Bytes, void> {
+    const roomBytes = Math.min(length, MAX_PART_BYTES);
+    if (this.#reading === null && this.#space.length < roomBytes) this.#makeRoom(roomBytes);
+    for (let left = length; left > 0;) {
+      if (this.waitingBytes === 0 && !await this.more()) throw new Error("the client disconnected");
+      const part = this.#take(Math.min(left, this.waitingBytes, MAX_PART_BYTES));
+      left -= part.length;
+      yield part;
+    }
+  }
+
+  /** Moves the unread bytes to the front of the buffer, and enlarges it to a size. */
+  #makeRoom(bytes: number): void {
+    const waiting = this.#space.subarray(this.#from, this.#to);
+    if (bytes > this.#space.length) this.#space = new Uint8Array(bytes);
+    this.#space.set(waiting);
+    this.#from = 0;
+    this.#to = waiting.length;
+  }
+
+  async *#chunks(): AsyncGenerator<Bytes, void> {
+    while (true) {
+      const size = /^([0-9a-f]{1,8})[ \t]*(;.*)?$/i.exec(await this.#line())?.[1];
+      if (size === undefined) throw new Error("invalid chunk size");
+      if (/^0+$/.test(size)) break;
+      yield* this.#parts(parseInt(size, 16));
+      if (await this.#line() !== "") throw new Error("a chunk is longer than its declared size");
+    }
+    // Trailers are ignored.
+    while (await this.#line() !== "");
+  }
+
+  async #line(): Promise<string> {
+    const line = await this.#until("\r\n", MAX_LINE_BYTES);
+    if (line === null) throw new Error("the client disconnected");
+    return line.slice(0, -2);
+  }
+
+  /** Reads text up to and including `end`; null when the client ends before. */
+  async #until(end: string, maxBytes: number): Promise<string | null> {
+    while (true) {
+      const waiting = Buffer.from(this.#space.buffer, this.#from, Math.min(this.waitingBytes, maxBytes));
+      const at = waiting.indexOf(end, 0, "latin1");
+      if (at >= 0) {
+        this.#from += at + end.length;
+        return waiting.toString("latin1", 0, at + end.length);
+      }
+      if (waiting.length >= maxBytes) {
+        throw new BadRequestError(431, `the request headers exceed ${maxBytes} bytes`);
+      }
+      if (!await this.more()) return null;
+    }
+  }
+
+  /** A copy, because the buffer is reused. */
+  #take(length: number): Bytes {
+    return this.#space.slice(this.#from, this.#from += length);
+  }
+}
+
+/** Throws {@link BadRequestError} for heads that other programs may parse differently. */
+function headOf(text: string): RequestHead {
+  if (/\r(?!\n)|[^\r]\n|\0/.test(text)) {
+    throw new BadRequestError(400, "header lines must end with CR LF");
+  }
+  const [first = "", ...lines] = text.slice(0, -4).split("\r\n");
+  const [, method, target, version] = /^([A-Za-z-]+) ([\x21-\xff]+) HTTP\/(\d\.\d)$/.exec(first) ?? [];
+  if (method === undefined || target === undefined) {
+    throw new BadRequestError(400, "invalid HTTP/1.1 request line");
+  }
+  if (version !== "1.1" && version !== "1.0") throw new BadRequestError(505, "expected HTTP/1.1");
+  const headers = new Headers();
+  for (const line of lines) {
+    const [, name, value] = /^([!#$%&'*+.^_`|~\w-]+):[ \t]*(.*)$/s.exec(line) ?? [];
+    if (name === undefined) throw new BadRequestError(400, "invalid header; expected NAME: VALUE");
+    headers.append(name, value!);
+  }
+  const isHttp10 = version === "1.0";
+  if (!isHttp10 && !headers.has("host")) throw new BadRequestError(400, "missing Host header");
+  const isKept = !isHttp10 && !/\bclose\b/i.test(headers.get("connection") ?? "");
+  return { method, target, headers, isKept, isHttp10 };
+}

@@ -1,0 +1,131 @@
+/** Writes HTTP/1.1 responses (RFC 9112). */
+
+import { Buffer } from "node:buffer";
+import type { Connection } from "../../network/network.ts";
+import { systemTimers } from "../system_time.ts";
+
+const reasons: Readonly<Record<number, string>> = {
+  200: "OK",
+  201: "Created",
+  202: "Accepted",
+  204: "No Content",
+  207: "Multi-Status",
+  303: "See Other",
+  304: "Not Modified",
+  400: "Bad Request",
+  401: "Unauthorized",
+  403: "Forbidden",
+  404: "Not Found",
+  405: "Method Not Allowed",
+  409: "Conflict",
+  413: "Content Too Large",
+  415: "Unsupported Media Type",
+  421: "Misdirected Request",
+  422: "Unprocessable Content",
+  429: "Too Many Requests",
+  431: "Request Header Fields Too Large",
+  500: "Internal Server Error",
+  501: "Not Implemented",
+  503: "Service Unavailable",
+  504: "Gateway Timeout",
+  505: "HTTP Version Not Supported",
+};
+
+/** More microtasks than a runtime needs to report the end of a stream. */
+const MICROTASKS = 10;
+const LAST_CHUNK = Buffer.from("0\r\n\r\n");
+
+/** The options of a response. */
+export interface Sending {
+  readonly isHead: boolean;
+  readonly isHttp10: boolean;
+  readonly isKept: boolean;
+  /** Called when the body arrives in parts, with the function that ends it early. */
+  readonly onStreaming: (cancel: () => void) => void;
+  /** Called when bytes were sent. */
+  readonly onSent: () => void;
+}
+
+/** Sends a response. Rejects when the client has closed the connection or the body fails. */
+export async function sendAnswer(
+  connection: Connection,
+  response: Response,
+  sending: Sending,
+): Promise<void> {
+  const { isHead, isHttp10 } = sending;
+  const { status, body } = response;
+  if (body === null || isHead) {
+    await body?.cancel();
+    const length = isHead || status === 204 || status === 304 ? "" : "content-length: 0\r\n";
+    return await connection.write(headOf(response, length, sending));
+  }
+  const reader = body.getReader();
+  const first = reader.read();
+  // It may fail while the head is sent.
+  first.catch(() => {});
+  const second = reader.read();
+  if (!await isOver(second)) {
+    const head = headOf(response, isHttp10 ? "" : "transfer-encoding: chunked\r\n", sending);
+    return await sendParts(connection, { head, reader, begun: [first, second] }, sending);
+  }
+  const bytes = (await first).value ?? new Uint8Array(0);
+  const head = headOf(response, `content-length: ${bytes.length}\r\n`, sending);
+  await connection.write(Buffer.concat([head, bytes]));
+}
+
+type Bytes = Uint8Array<ArrayBuffer>;
+
+/** A response whose body arrives in parts. */
+interface Streamed {
+  readonly head: Uint8Array;
+  readonly reader: ReadableStreamDefaultReader<Bytes>;
+  /** The first reads. */
+  readonly begun: Promise<ReadableStreamReadResult<Bytes>>[];
+}
+
+async function sendParts(
+  connection: Connection,
+  { head, reader, begun }: Streamed,
+  { isHttp10, onStreaming, onSent }: Sending,
+): Promise<void> {
+  let isCancelled = false;
+  const cancel = () => {
+    isCancelled = true;
+    void reader.cancel().catch(() => {});
+  };
+  onStreaming(cancel);
+  const next = () => begun.shift() ?? reader.read();
+  try {
+    await connection.write(head);
+    for (let part = await next(); !part.done; part = await next()) {
+      // An empty chunk would end the body.
+      if (part.value.length > 0) await connection.write(isHttp10 ? part.value : chunkOf(part.value));
+      onSent();
+      // Many large pages at once would otherwise go out in one turn of the loop.
+      await systemTimers.yield();
+    }
+    if (!isHttp10 && !isCancelled) await connection.write(LAST_CHUNK);
+  } catch (error) {
+    cancel();
+    throw error;
+  }
+}
+
+/** Whether the body is complete: the end of available data is readable within this turn. */
+async function isOver(next: Promise<{ readonly done: boolean }>): Promise<boolean> {
+  let isDone = false;
+  next.then(({ done }) => isDone = done, () => {});
+  for (let tries = 0; tries < MICROTASKS && !isDone; tries++) await null;
+  return isDone;
+}
+
+function headOf({ status, headers }: Response, length: string, { isKept }: Sending): Uint8Array {
+  let text = `HTTP/1.1 ${status} ${reasons[status] ?? ""}\r\n`;
+  for (const [name, value] of headers) if (name !== "connection") text += `${name}: ${value}\r\n`;
+  text += `${length}date: ${new Date().toUTCString()}\r\n${isKept ? "" : "connection: close\r\n"}\r\n`;
+  return Buffer.from(text, "latin1");
+}
+
+function chunkOf(bytes: Uint8Array): Uint8Array {
+  return Buffer.concat([Buffer.from(`${bytes.length.toString(16)}\r\n`), bytes, Buffer.from("\r\n")]);
+}

@@ -1,0 +1,283 @@
+/**
+ * An HTTP/1.1 server over a {@link Network}, for every runtime. Bun's own server closes a connection when a second
+ * request arrives before the response to the first, which it is already processing.
+ */
+
+import { formatAddress } from "../../network/address.ts";
+import { type Http, type HttpHandler, type HttpServer, type HttpTls, isEventStream } from "../../http.ts";
+import type { Address, Connection, Listener, Network } from "../../network/network.ts";
+import type { Timer } from "../../platform.ts";
+import { BadRequestError, Http1Input, type RequestBody, type RequestHead } from "./http1_input.ts";
+import { sendAnswer, type Sending } from "./http1_output.ts";
+import { fetchAnswer, fetchDirect, receiveAnswer } from "./http_client.ts";
+import { systemClock, systemTimers } from "../system_time.ts";
+
+/** The idle timeout of a connection, and the interval of the check. */
+const IDLE_MS = 120_000;
+const CHECK_INTERVAL_MS = 10_000;
+/** How long a client may keep sending unread data before the connection is closed, so that it gets its response. */
+const LINGER_MS = 1_000;
+/** How many bytes of later requests are buffered while a response streams. */
+const MAX_AHEAD_BYTES = 65_536;
+/** Bun converts all other methods to GET. */
+const METHODS: ReadonlySet<string> = new Set(["GET", "HEAD", "POST", "PUT", "PATCH", "DELETE", "OPTIONS"]);
+const CONTINUE = new TextEncoder().encode("HTTP/1.1 100 Continue\r\n\r\n");
+
+/** The options of a server's connections. */
+interface Serving {
+  readonly handler: HttpHandler;
+  /** The start of URLs. The Host stays in its header, because it may be anything. */
+  readonly base: string;
+  readonly isStopping: () => boolean;
+}
+
+class ServedConnection {
+  readonly #connection: Connection;
+  readonly #serving: Serving;
+  readonly #input: Http1Input;
+  /** Ends a streaming response. */
+  #cancel: (() => void) | null = null;
+  #hasLeft = false;
+  /** Whether it waits for a request. */
+  isIdle = true;
+  #isWatched = false;
+  /** When bytes were last sent or received, in monotonic milliseconds; null while the handler is working. */
+  #movedMs: number | null = systemClock.monotonicMs();
+
+  constructor(connection: Connection, serving: Serving) {
+    this.#connection = connection;
+    this.#serving = serving;
+    this.#input = new Http1Input(connection);
+  }
+
+  /** Handles one request after the other until one side ends. */
+  async run(): Promise<void> {
+    try {
+      await this.#connection.secured;
+      while (await this.#answerNext() && !this.#serving.isStopping());
+    } catch {
+      // The client has closed the connection, or a response failed: closing the connection is the only way to tell.
+    } finally {
+      this.close();
+    }
+  }
+
+  close(): void {
+    // It stays in its server's list until its read has failed, and must not count as closed again meanwhile.
+    this.isIdle = false;
+    this.#onLeft();
+    this.#connection.close();
+  }
+
+  #onLeft(): void {
+    this.#hasLeft = true;
+    this.#cancel?.();
+  }
+
+  isStuck(nowMs: number): boolean {
+    return this.#movedMs !== null && nowMs - this.#movedMs > IDLE_MS;
+  }
+
+  #onMoved = (): void => {
+    if (this.#movedMs !== null) this.#movedMs = systemClock.monotonicMs();
+  };
+
+  /** Whether another request may follow. */
+  async #answerNext(): Promise<boolean> {
+    this.isIdle = this.#input.waitingBytes === 0;
+    this.#movedMs = systemClock.monotonicMs();
+    let head: RequestHead | null = null;
+    let body: RequestBody;
+    try {
+      head = await this.#input.head();
+      if (head === null) return false;
+      body = this.#input.body(head);
+    } catch (error) {
+      if (!(error instanceof BadRequestError)) throw error;
+      const answer = new Response(`${error.message}\n`, { status: error.status });
+      await this.#send(answer, head, false);
+      return await this.#linger();
+    }
+    this.isIdle = false;
+    const incoming = new Incoming(body, () => this.#allowBody(head));
+    this.#movedMs = null;
+    const response = await this.#handle(head, incoming);
+    const isKept = head.isKept && incoming.isRead && response.headers.get("connection") !== "close" &&
+      !this.#serving.isStopping();
+    if (!isEventStream(response)) this.#movedMs = systemClock.monotonicMs();
+    await this.#send(response, head, isKept, (cancel) => {
+      this.#cancel = cancel;
+      if (this.#hasLeft) cancel();
+      else if (incoming.isRead) void this.#awaitLeaving();
+    });
+    this.#cancel = null;
+    return isKept || (!incoming.isRead && await this.#linger());
+  }
+
+  async #handle(head: RequestHead, { body }: Incoming): Promise<Response> {
+    const { method, target, headers } = head;
+    const { remote } = this.#connection;
+    try {
+      const path = target.replaceAll(/[\x80-\xff]/g, (sign) => `%${sign.charCodeAt(0).toString(16)}`);
+      const url = path.startsWith("/") ? this.#serving.base + path : path;
+      const hasBody = method !== "GET" && method !== "HEAD" && body !== null;
+      const init = { method, headers, body: hasBody ? body : null, duplex: "half" } as RequestInit;
+      if (!METHODS.has(method) || !URL.canParse(url)) {
+        return new Response(`${method} ${target} is not supported\n`, { status: 400 });
+      }
+      return await this.#serving.handler(new Request(url, init), { remote });
+    } catch {
+      return new Response(null, { status: 500 });
+    }
+  }
+
+  #send(
+    response: Response,
+    head: RequestHead | null,
+    isKept: boolean,
+    onStreaming: Sending["onStreaming"] = () => {},
+  ): Promise<void> {
+    return sendAnswer(this.#connection, response, {
+      isHead: head?.method === "HEAD",
+      isHttp10: head?.isHttp10 === true,
+      isKept,
+      onStreaming,
+      onSent: this.#onMoved,
+    });
+  }
+
+  async #allowBody({ headers, isHttp10 }: RequestHead): Promise<void> {
+    if (
+      !isHttp10 && headers.get("expect")?.toLowerCase() === "100-continue" && this.#input.waitingBytes === 0
+    ) {
+      await this.#connection.write(CONTINUE);
+    }
+  }
+
+  /** Aborts a streaming response when its client closes the connection. */
+  async #awaitLeaving(): Promise<void> {
+    if (this.#isWatched) return;
+    this.#isWatched = true;
+    try {
+      while (await this.#input.more()) {
+        if (this.#input.waitingBytes < MAX_AHEAD_BYTES) continue;
+        this.#isWatched = false;
+        return;
+      }
+    } catch {
+      // A lost connection counts as closed.
+    }
+    this.#onLeft();
+  }
+
+  /** Lets the client read its response while it is still sending: closing with unread data resets the connection. */
+  async #linger(): Promise<false> {
+    await this.#connection.closeWrite();
+    const timer = systemTimers.after(LINGER_MS, () => this.#connection.close());
+    const rest = new Uint8Array(MAX_AHEAD_BYTES);
+    try {
+      while (await this.#connection.read(rest) > 0);
+    } finally {
+      timer.cancel();
+    }
+    return false;
+  }
+}
+
+/** The body of a request, for the handler. */
+class Incoming {
+  readonly body: Uint8Array<ArrayBuffer> | ReadableStream<Uint8Array<ArrayBuffer>> | null;
+  /** Whether the body is complete; only then the start of the next request is known. */
+  isRead = true;
+
+  constructor(body: RequestBody, allow: () => Promise<void>) {
+    if (body === null || body instanceof Uint8Array) {
+      this.body = body;
+      return;
+    }
+    this.isRead = false;
+    let isAllowed = false;
+    this.body = new ReadableStream({
+      pull: async (controller) => {
+        if (!isAllowed) await allow();
+        isAllowed = true;
+        const { done, value } = await body.next();
+        if (done !== true) return controller.enqueue(value);
+        this.isRead = true;
+        controller.close();
+      },
+    }, { highWaterMark: 0 });
+  }
+}
+
+class Http1Server implements HttpServer {
+  readonly address: Address;
+  readonly #listener: Listener;
+  readonly #serving: Serving;
+  readonly #connections = new Set<ServedConnection>();
+  #isStopping = false;
+  #timer: Timer | undefined;
+  #onEmpty: (() => void) | null = null;
+
+  constructor(listener: Listener, handler: HttpHandler, scheme: string) {
+    this.#listener = listener;
+    this.address = listener.address;
+    const base = `${scheme}://${formatAddress(this.address)}`;
+    this.#serving = { handler, base, isStopping: () => this.#isStopping };
+    void this.#accept();
+    this.#look();
+  }
+
+  async #accept(): Promise<void> {
+    for (let one = await this.#listener.accept(); one !== null; one = await this.#listener.accept()) {
+      const connection = new ServedConnection(one, this.#serving);
+      this.#connections.add(connection);
+      void connection.run().then(() => {
+        this.#connections.delete(connection);
+        if (this.#connections.size === 0) this.#onEmpty?.();
+      });
+    }
+  }
+
+  #look(): void {
+    const nowMs = systemClock.monotonicMs();
+    for (const one of this.#connections) if (one.isStuck(nowMs)) one.close();
+    this.#timer = systemTimers.after(CHECK_INTERVAL_MS, () => this.#look());
+  }
+
+  closeIdle(): boolean {
+    const idle = [...this.#connections].filter(({ isIdle }) => isIdle);
+    for (const one of idle) one.close();
+    return idle.length > 0;
+  }
+
+  async stop(graceMs: number): Promise<void> {
+    this.#isStopping = true;
+    this.#timer?.cancel();
+    this.#listener.close();
+    this.closeIdle();
+    if (this.#connections.size === 0) return;
+    const empty = Promise.withResolvers<void>();
+    this.#onEmpty = empty.resolve;
+    const timer = systemTimers.after(graceMs, () => {
+      for (const one of this.#connections) one.close();
+      empty.resolve();
+    });
+    await empty.promise;
+    timer.cancel();
+  }
+}
+
+/** HTTP/1.1 over a network. */
+export function http1(network: Network): Http {
+  return {
+    // deno-lint-ignore require-await -- what is thrown becomes a rejection
+    async serve(address: Address, handler: HttpHandler, tls?: HttpTls): Promise<HttpServer> {
+      const listener = network.listen(address, tls === undefined ? {} : { tls: () => tls.side() });
+      return new Http1Server(listener, handler, tls === undefined ? "http" : "https");
+    },
+    fetch: fetchAnswer,
+    fetchDirect,
+    receive: receiveAnswer,
+  };
+}

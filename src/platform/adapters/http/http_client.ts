@@ -1,0 +1,39 @@
+/** Sends HTTP requests, the same way on every runtime. */
+
+import type { ExtraAuthorities, HttpCredentials, ReceivedAnswer } from "../../http.ts";
+import { fetchError } from "../network/network_errors.ts";
+
+/** Sends an HTTP request. Redirects are the caller's decision. */
+export async function fetchAnswer(
+  request: Request,
+  credentials?: HttpCredentials | ExtraAuthorities | null,
+): Promise<Response> {
+  try {
+    if (credentials && request.url.startsWith("https:")) {
+      if ("authorities" in credentials) {
+        const { fetchTrusting } = await import("./fetch_trusting.ts");
+        return await fetchTrusting(request, credentials.authorities);
+      }
+      const { directRequest } = await import("./direct_request.ts");
+      return await directRequest(request, credentials);
+    }
+    return await fetch(request, { redirect: "manual" });
+  } catch (error) {
+    throw fetchError(error);
+  }
+}
+
+/** {@link Http.fetchDirect} of all runtimes. */
+export async function fetchDirect(request: Request): Promise<Response> {
+  const { directRequest } = await import("./direct_request.ts");
+  return await directRequest(request).catch((error) => Promise.reject(fetchError(error)));
+}
+
+/** {@link Http.receive} of all runtimes. */
+export async function receiveAnswer(
+  request: Request,
+  target: Uint8Array<SharedArrayBuffer>,
+): Promise<ReceivedAnswer> {
+  const { answerReceiver } = await import("./answer_receiver.ts");
+  return await answerReceiver.receive(request, target);
+}

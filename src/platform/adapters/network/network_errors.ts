@@ -1,0 +1,95 @@
+/** Converts the errors of runtimes to {@link NetworkError}, with the same messages on every runtime. */
+
+import { messageOf } from "../../../core/errors.ts";
+import { formatAddress } from "../../network/address.ts";
+import { type Address, NetworkError, type NetworkErrorCode } from "../../network/network.ts";
+import { handshakeError } from "./tls_errors.ts";
+
+/** The meaning of a runtime's error: our code and the message. */
+type Meaning = readonly [code: NetworkErrorCode, reason: string];
+
+const refused: Meaning = ["refused", "connection refused"];
+const reset: Meaning = ["reset", "connection reset by peer"];
+const timeout: Meaning = ["timeout", "the connection timed out"];
+const inUse: Meaning = ["address-in-use", "the address is in use"];
+const unresolved: Meaning = ["unresolved", "the name cannot be resolved"];
+const denied: Meaning = ["denied", "permission denied"];
+const closed: Meaning = ["closed", "the connection is closed"];
+const foreign: Meaning = ["io", "the address is not available on this machine"];
+const unreachable: Meaning = ["io", "no route to host"];
+
+/** By the error code of libuv or the name of Deno's class. */
+const meanings: Readonly<Record<string, Meaning>> = {
+  ECONNREFUSED: refused,
+  ConnectionRefused: refused,
+  ECONNRESET: reset,
+  ConnectionReset: reset,
+  ECONNABORTED: reset,
+  ConnectionAborted: reset,
+  EPIPE: reset,
+  BrokenPipe: reset,
+  ENOTCONN: reset,
+  NotConnected: reset,
+  ETIMEDOUT: timeout,
+  TimedOut: timeout,
+  EADDRINUSE: inUse,
+  AddrInUse: inUse,
+  EADDRNOTAVAIL: foreign,
+  AddrNotAvailable: foreign,
+  ENOTFOUND: unresolved,
+  EAI_AGAIN: unresolved,
+  ENETUNREACH: unreachable,
+  NetworkUnreachable: unreachable,
+  EHOSTUNREACH: unreachable,
+  HostUnreachable: unreachable,
+  EACCES: denied,
+  EPERM: denied,
+  PermissionDenied: denied,
+  NotCapable: denied,
+  BadResource: closed,
+  Interrupted: closed,
+};
+
+/** The IPv4 address of a peer that came over IPv4 to a socket of both families, which calls it `::ffff:1.2.3.4`. */
+export function plainHost(host: string): string {
+  return /^::ffff:\d+\.\d+\.\d+\.\d+$/i.test(host) ? host.slice(7) : host;
+}
+
+/** The error of a failed `action` ("connect to", "read from", ...) at `address`. */
+export function networkError(action: string, address: Address, cause: unknown): NetworkError {
+  if (cause instanceof NetworkError) return cause;
+  const { code, name } = Object(cause) as { code?: unknown; name?: unknown };
+  const text = messageOf(cause);
+  if (/SSL|TLS/.test(`${code} ${text}`)) return handshakeError(address, cause);
+  // Deno has no class for errors of name resolution.
+  const known = meanings[String(code)] ?? meanings[String(name)] ??
+    (text.startsWith("failed to lookup address") ? unresolved : undefined);
+  const [ourCode, reason] = known ?? ["io", text];
+  return new NetworkError(ourCode, `${action} ${formatAddress(address)}: ${reason}`);
+}
+
+/** The error of an HTTP request that got no answer. Runtimes hide the reason in a cause, or behind advice. */
+export function fetchError(thrown: unknown): Error {
+  const cause = (Object(thrown) as { cause?: unknown }).cause ?? thrown;
+  const known = meanings[String((Object(cause) as { code?: unknown }).code)];
+  const text = messageOf(cause).replace(/^error sending request .*(?<!certificate): /, "");
+  return new Error(known?.[1] ?? text, { cause: thrown });
+}
+
+/** The error of using a connection after this side closed it. */
+export function closedError(action: string, address: Address): NetworkError {
+  return new NetworkError("closed", `${action} ${formatAddress(address)}: the connection is closed`);
+}
+
+/** The error of a connection attempt that took longer than it may. */
+export function connectTimeoutError(address: Address, timeoutMs: number): NetworkError {
+  return new NetworkError(
+    "timeout",
+    `connect to ${formatAddress(address)}: timed out after ${timeoutMs} ms`,
+  );
+}
+
+/** An error as the system would report it, for adapters that must say it themselves. */
+export function systemError(code: string): Error {
+  return Object.assign(new Error(code), { code });
+}

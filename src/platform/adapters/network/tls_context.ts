@@ -1,0 +1,82 @@
+/** Keys and certificates as node:tls takes them, on Bun and Deno too, and whether a certificate names a host. */
+
+import { Buffer } from "node:buffer";
+import { X509Certificate } from "node:crypto";
+import { isIP } from "node:net";
+import type { Duplex } from "node:stream";
+import * as tls from "node:tls";
+import { messageOf, UsageError } from "../../../core/errors.ts";
+import type { Address, NetworkError } from "../../network/network.ts";
+import type { ClientAuth, TlsClientSide, TlsContext, TlsMaterial, TlsSession } from "../../network/tls.ts";
+import { tlsError } from "./tls_errors.ts";
+
+/** A context of this machine's runtime. */
+export class SystemTlsContext implements TlsContext {
+  readonly material: TlsMaterial;
+  readonly secure: tls.SecureContext;
+
+  /** Throws `UsageError`. */
+  constructor(material: TlsMaterial) {
+    this.material = material;
+    const { key, chain, trusted, minVersion, maxVersion, ciphers } = material;
+    try {
+      this.secure = tls.createSecureContext({
+        minVersion,
+        maxVersion,
+        // As Java's trust stores: each certificate in them is trusted, not only those that sign themselves.
+        allowPartialTrustChain: true,
+        ...(key === null ? {} : { key }),
+        ...(chain === null ? {} : { cert: chain }),
+        ...(trusted === null ? {} : { ca: trusted }),
+        ...(ciphers.length === 0 ? {} : { ciphers: ciphers.join(":") }),
+      });
+    } catch (error) {
+      throw new UsageError(
+        `the key, certificates or cipher suites for TLS cannot be used: ${messageOf(error)}`,
+      );
+    }
+  }
+
+  /** Whether a certificate itself is in the trust store. Deno only checks its issuer. */
+  hasTrusted(certificate: Uint8Array): boolean {
+    const { trusted } = this.material;
+    if (trusted === null) return false;
+    return trusted.replace(/\s/g, "").includes(`-${Buffer.from(certificate).toString("base64")}-`);
+  }
+
+  /** Starts TLS as a server on a stream. */
+  accept(stream: Duplex, clientAuth: ClientAuth): tls.TLSSocket {
+    return new tls.TLSSocket(stream, {
+      isServer: true,
+      secureContext: this.secure,
+      requestCert: clientAuth !== "none",
+      rejectUnauthorized: clientAuth === "required",
+    });
+  }
+
+  /** Starts TLS as a client. {@link refusal} verifies the server. */
+  connect(stream: Duplex, host: string): tls.TLSSocket {
+    const names = isIP(host) === 0 ? { servername: host } : {};
+    return tls.connect({ socket: stream, secureContext: this.secure, rejectUnauthorized: false, ...names });
+  }
+
+  /** The error in the server's certificate; null when it is valid. */
+  refusal(
+    server: Address,
+    { peer, distrust }: TlsSession,
+    { checksHost, hosts = [server.host] }: TlsClientSide,
+  ): NetworkError | null {
+    if (peer === null) return tlsError(server, "the server sent no certificate");
+    if (distrust !== null) return tlsError(server, `the server's certificate is not trusted: ${distrust}`);
+    if (!checksHost) return null;
+    const certificate = new X509Certificate(peer);
+    const isNamed = (host: string) =>
+      (isIP(host) === 0 ? certificate.checkHost(host) : certificate.checkIP(host)) !== undefined;
+    if (hosts.some(isNamed)) return null;
+    const names = certificate.subjectAltName ?? certificate.subject.replaceAll("\n", ", ");
+    return tlsError(
+      server,
+      `the server's certificate is not for "${hosts.join('" or "')}", but for ${names}`,
+    );
+  }
+}

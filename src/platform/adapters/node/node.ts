@@ -1,0 +1,32 @@
+/** The platform of Node 20 or later. */
+
+import type { Platform } from "../../platform.ts";
+import { awsProviders } from "../aws_providers.ts";
+import { FsDisk } from "../disk/fs_disk.ts";
+import { http1 } from "../http/http1_server.ts";
+import { startNodeHelper } from "./node_child.ts";
+import { nodeDatagrams } from "./node_datagrams.ts";
+import { nodeLockDirectory } from "./node_lock.ts";
+import { nodeNetwork } from "./node_network.ts";
+import { systemLookUp } from "../network/system_lookup.ts";
+import { systemRandom } from "../system_random.ts";
+import { systemClock, systemTimers } from "../system_time.ts";
+import { systemTls } from "../network/system_tls.ts";
+
+/** The machine as Node gives it. */
+export function nodePlatform(): Platform {
+  return {
+    clock: systemClock,
+    timers: systemTimers,
+    random: systemRandom,
+    disk: new FsDisk(nodeLockDirectory),
+    network: nodeNetwork,
+    lookUp: systemLookUp,
+    datagrams: nodeDatagrams,
+    tls: systemTls,
+    startHelper: startNodeHelper,
+    http: http1(nodeNetwork),
+    aws: awsProviders,
+    databases: async () => await (await import("../sqlite.ts")).sqliteDatabases(),
+  };
+}

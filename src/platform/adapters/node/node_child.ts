@@ -1,0 +1,71 @@
+/** Child processes in Bun and Node. */
+
+import { spawn } from "node:child_process";
+import { constants } from "node:os";
+import process from "node:process";
+import type { ChildProcess } from "../../process.ts";
+import { readerOf } from "../process/child_output.ts";
+import { hasProcessGroups, killGroup, signalChild } from "../process/child_signals.ts";
+import { programEntry, runningExecutable } from "../program_entry.ts";
+
+/** Where the files of a program that Bun compiled seem to be. */
+const COMPILED = /^(\/\$bunfs\/|[A-Z]:[\\/]~BUN)/;
+
+/** Once an upgrade has replaced the file, systems give another path, which leads nowhere. */
+const EXECUTABLE = process.execPath;
+
+/** The words that start this program: the executable, or the runtime with the module that it began with. */
+function thisProgram(): readonly string[] {
+  const [runtime = EXECUTABLE, script = ""] = process.argv;
+  return COMPILED.test(script) || script === "" ? [EXECUTABLE] : [runtime, ...process.execArgv, script];
+}
+
+/** See `Process.startAgain`. */
+export function startNodeAgain(
+  args: readonly string[],
+  environment: Readonly<Record<string, string>>,
+  { isGroup = false }: { readonly isGroup?: boolean } = {},
+): ChildProcess {
+  return start([...thisProgram(), ...args], environment, isGroup);
+}
+
+/** See `Platform.startHelper`. It gets no options of the runtime, which may be those of a debugger or test runner. */
+export function startNodeHelper(args: readonly string[]): ChildProcess {
+  const [, script = ""] = process.argv;
+  const entry = COMPILED.test(script) ? [] : [programEntry() ?? script];
+  return start([runningExecutable(EXECUTABLE), ...entry, ...args], { NODE_OPTIONS: "", BUN_OPTIONS: "" });
+}
+
+function start(
+  [command, ...args]: readonly string[],
+  environment: Readonly<Record<string, string>>,
+  isGroup = false,
+): ChildProcess {
+  const child = spawn(command!, args, {
+    env: { ...process.env, ...environment },
+    stdio: ["pipe", "pipe", "pipe"],
+    detached: isGroup && hasProcessGroups,
+  });
+  if (isGroup) child.on("exit", () => killGroup(child.pid));
+  // Writes to a process that has ended may fail.
+  child.stdin.on("error", () => {});
+  const ended = new Promise<number>((resolve) => {
+    child.on("error", () => resolve(127));
+    child.on(
+      "exit",
+      (code, signal) => resolve(code ?? 128 + (signal === null ? 0 : constants.signals[signal])),
+    );
+  });
+  return {
+    pid: child.pid ?? -1,
+    stdout: readerOf(child.stdout),
+    stderr: readerOf(child.stderr),
+    ended,
+    write: (bytes) =>
+      new Promise((resolve) => {
+        child.stdin.write(bytes, () => resolve());
+      }),
+    signal: (signal) =>
+      signalChild({ kill: (one) => child.kill(one), endInput: () => child.stdin.end() }, signal),
+  };
+}

@@ -1,0 +1,74 @@
+/** A connection over a socket of node:net, or of node:tls, which extends it. */
+
+import type * as net from "node:net";
+import type { Address, Connection, NetworkError } from "../../network/network.ts";
+import { closedError, networkError, plainHost, systemError } from "../network/network_errors.ts";
+import { ReadableSource } from "./readable_source.ts";
+
+export class NodeConnection implements Connection {
+  readonly local: Address;
+  readonly remote: Address;
+  protected readonly socket: net.Socket;
+  protected readonly source: ReadableSource;
+  protected isClosed = false;
+
+  constructor(socket: net.Socket, { local, remote }: Pick<Connection, "local" | "remote">) {
+    this.socket = socket;
+    this.source = new ReadableSource(socket);
+    this.local = local;
+    this.remote = remote;
+  }
+
+  /** The connection of a TCP socket that is open. */
+  static of(socket: net.Socket): NodeConnection {
+    socket.setNoDelay(true);
+    socket.setKeepAlive(true);
+    return new NodeConnection(socket, {
+      local: { host: plainHost(socket.localAddress ?? ""), port: socket.localPort ?? 0 },
+      remote: { host: plainHost(socket.remoteAddress ?? ""), port: socket.remotePort ?? 0 },
+    });
+  }
+
+  async read(target: Uint8Array): Promise<number> {
+    const length = await this.source.read(target);
+    if (length === -1) throw this.#error("read from");
+    return length;
+  }
+
+  write(bytes: Uint8Array): Promise<void> {
+    const socket = this.socket;
+    return new Promise((resolve, reject) => {
+      socket.write(bytes, (error) => {
+        // Node reports no error for a write that waited when the socket was destroyed.
+        if (error || socket.destroyed) reject(this.#error("write to", error));
+        else resolve();
+      });
+    });
+  }
+
+  closeWrite(): Promise<void> {
+    return new Promise((resolve) => this.socket.end(() => resolve()));
+  }
+
+  #error(action: string, cause?: Error | null): NetworkError {
+    if (this.isClosed || this.socket.writableEnded) return closedError(action, this.remote);
+    const reset = systemError("ECONNRESET");
+    return networkError(
+      action,
+      this.remote,
+      this.source.failure ?? (isDestroyed(cause) ? reset : cause) ?? reset,
+    );
+  }
+
+  close(): void {
+    if (this.isClosed) return;
+    this.isClosed = true;
+    this.socket.destroy();
+    this.source.discard();
+  }
+}
+
+/** Node's error when the socket was closed before this call: not the actual reason. */
+function isDestroyed(error: Error | null | undefined): boolean {
+  return (error as { code?: unknown } | undefined)?.code === "ERR_STREAM_DESTROYED";
+}

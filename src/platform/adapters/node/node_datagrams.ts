@@ -1,0 +1,92 @@
+/** UDP over node:dgram, which Deno, Bun and Node all have. */
+
+import * as dgram from "node:dgram";
+import * as dns from "node:dns";
+import { isIP } from "node:net";
+import type { Datagrams, DatagramSocket } from "../../network/datagrams.ts";
+import type { Address } from "../../network/network.ts";
+import { networkError } from "../network/network_errors.ts";
+
+/** How long the resolved address of a name is cached, in milliseconds. */
+const ADDRESS_CACHE_MS = 30_000;
+
+interface Known {
+  /** Null while it is unknown. */
+  address: string | null;
+  readonly untilMs: number;
+}
+
+class NodeDatagramSocket implements DatagramSocket {
+  readonly address: Address;
+  readonly #socket: dgram.Socket;
+  readonly #family: 4 | 6;
+  readonly #names = new Map<string, Known>();
+  #isClosed = false;
+
+  constructor(socket: dgram.Socket, host: string, family: 4 | 6) {
+    this.#socket = socket;
+    this.#family = family;
+    this.address = { host, port: socket.address().port };
+  }
+
+  send(bytes: Uint8Array, { host, port }: Address): void {
+    const address = isIP(host) === 0 ? this.#resolve(host) : host;
+    if (address === null || this.#isClosed || port === 0) return;
+    const isOther = isIP(address) !== this.#family;
+    // A socket for IPv6 reaches IPv4 by addresses of this form; the other way round there is none.
+    if (isOther && this.#family === 4) return;
+    try {
+      this.#socket.send(Uint8Array.from(bytes), port, isOther ? `::ffff:${address}` : address, () => {});
+    } catch {
+      // Datagrams may be lost.
+    }
+  }
+
+  close(): void {
+    if (this.#isClosed) return;
+    this.#isClosed = true;
+    this.#socket.close();
+  }
+
+  /** The address of a name once it is resolved; earlier datagrams are lost. */
+  #resolve(name: string): string | null {
+    const known = this.#names.get(name);
+    if (known !== undefined && performance.now() < known.untilMs) return known.address;
+    const asked: Known = { address: known?.address ?? null, untilMs: performance.now() + ADDRESS_CACHE_MS };
+    this.#names.set(name, asked);
+    dns.lookup(name, { family: this.#family === 4 ? 4 : 0 }, (error, address) => {
+      if (error === null) asked.address = address;
+      else this.#names.delete(name);
+    });
+    return asked.address;
+  }
+}
+
+async function familyOf(host: string): Promise<4 | 6> {
+  const literal = isIP(host);
+  if (literal !== 0) return literal as 4 | 6;
+  return (await dns.promises.lookup(host)).family as 4 | 6;
+}
+
+/** The machine's UDP. */
+export const nodeDatagrams: Datagrams = {
+  async open(address, onMessage) {
+    try {
+      const family = await familyOf(address.host);
+      const socket = dgram.createSocket(family === 4 ? "udp4" : "udp6");
+      await new Promise<void>((resolve, reject) => {
+        socket.once("error", reject);
+        socket.bind({ address: address.host, port: address.port }, resolve);
+      }).catch((error) => {
+        socket.close();
+        throw error;
+      });
+      // A missing receiver is no error here.
+      socket.on("error", () => {});
+      socket.on("message", (bytes) => onMessage(bytes));
+      return new NodeDatagramSocket(socket, address.host, family);
+    } catch (error) {
+      throw networkError("listen on", address, error);
+    }
+  },
+};

@@ -1,0 +1,44 @@
+/** The directory lock in Bun and Node: flock(2) on `.lock`, by one of the ways that {@link flock} has. */
+
+import * as fs from "node:fs";
+import { join } from "node:path";
+import type { DirectoryLock } from "../../disk.ts";
+import { onDisk } from "../disk/disk_errors.ts";
+import { tryFlock } from "./flock.ts";
+import { HOLDER_BYTES, holderText, isAlive, lockedError } from "../disk/lock_holder.ts";
+
+/** Takes the exclusive lock of the directory `path`; fails with "locked" when another holds it. */
+export function nodeLockDirectory(path: string): DirectoryLock {
+  const { O_RDWR, O_CREAT } = fs.constants;
+  const descriptor = onDisk("lock", path, () => fs.openSync(join(path, ".lock"), O_RDWR | O_CREAT, 0o644));
+  try {
+    onDisk("lock", path, () => claim(descriptor, path));
+  } catch (error) {
+    fs.closeSync(descriptor);
+    throw error;
+  }
+  let held = true;
+  return {
+    release: () => {
+      if (!held) return;
+      held = false;
+      fs.ftruncateSync(descriptor, 0);
+      fs.closeSync(descriptor);
+    },
+  };
+}
+
+function claim(descriptor: number, path: string): void {
+  const content = new Uint8Array(HOLDER_BYTES);
+  const holder = () => content.subarray(0, fs.readSync(descriptor, content, 0, HOLDER_BYTES, 0));
+  // Without flock(2), the process that is named in the file holds the lock while it lives.
+  const isFlocked = tryFlock(descriptor);
+  if (!(isFlocked ?? !isAlive(holder()))) throw lockedError(path, holder());
+  fs.ftruncateSync(descriptor, 0);
+  try {
+    fs.writeSync(descriptor, holderText(), 0, null, 0);
+  } catch (error) {
+    // The disk is full. The lock of the system holds without the text.
+    if (isFlocked === null) throw error;
+  }
+}

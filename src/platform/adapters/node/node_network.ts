@@ -1,0 +1,114 @@
+/** TCP over node:net, for Node. Bun has a faster API. */
+
+import * as net from "node:net";
+import process from "node:process";
+import { getSystemErrorName } from "node:util";
+import { AcceptQueue } from "../../network/accept_queue.ts";
+import type {
+  Address,
+  Connection,
+  ConnectOptions,
+  Listener,
+  ListenOptions,
+  Network,
+} from "../../network/network.ts";
+import type { TlsServerSide } from "../../network/tls.ts";
+import { connectTimeoutError, networkError, systemError } from "../network/network_errors.ts";
+import { NodeConnection } from "./node_connection.ts";
+import { acceptSecurely, connectSecurely } from "./node_tls_connection.ts";
+
+class NodeListener implements Listener {
+  readonly address: Address;
+  readonly #server: net.Server;
+  readonly #queue = new AcceptQueue();
+
+  constructor(server: net.Server, tls: (() => TlsServerSide) | undefined) {
+    const { address, port } = server.address() as net.AddressInfo;
+    this.#server = server;
+    this.address = { host: address, port };
+    server.on("connection", (socket) => {
+      const connection = NodeConnection.of(socket);
+      this.#queue.offer(tls === undefined ? connection : acceptSecurely(connection, tls()));
+    });
+  }
+
+  accept(): Promise<Connection | null> {
+    return this.#queue.accept();
+  }
+
+  close(): void {
+    this.#server.close();
+    this.#queue.close();
+  }
+}
+
+/** What is used of libuv's TCP handle. Results below zero are negated error numbers. */
+interface TcpHandle {
+  bind(host: string, port: number): number;
+  bind6(host: string, port: number, flags: number): number;
+}
+
+interface TcpBinding {
+  readonly TCP: new (type: number) => TcpHandle;
+  readonly constants: { readonly SERVER: number };
+}
+
+/**
+ * Binds at once. `server.listen(port, host)` would look the host up first, even a literal address, and know its
+ * address and its failure only later; a bound handle is taken synchronously.
+ */
+function boundHandle({ host, port }: Address): TcpHandle {
+  const literal = host === "localhost" ? "127.0.0.1" : host;
+  const family = net.isIP(literal);
+  if (family === 0) throw systemError("ENOTFOUND");
+  const { TCP, constants } = (process as unknown as { binding(name: string): TcpBinding }).binding(
+    "tcp_wrap",
+  );
+  const handle = new TCP(constants.SERVER);
+  const result = family === 6 ? handle.bind6(literal, port, 0) : handle.bind(literal, port);
+  if (result < 0) throw systemError(getSystemErrorName(result));
+  return handle;
+}
+
+function listen(address: Address, { tls }: ListenOptions = {}): Listener {
+  try {
+    const server = net.createServer({ allowHalfOpen: true });
+    // A failed accept (no descriptors left) leaves the listener as it is.
+    server.on("error", () => {});
+    server.listen({ _handle: boundHandle(address) } as unknown as net.ListenOptions);
+    // After a successful bind only one error is left: another socket listens there.
+    if (server.address() === null) throw systemError("EADDRINUSE");
+    return new NodeListener(server, tls);
+  } catch (error) {
+    throw networkError("listen on", address, error);
+  }
+}
+
+function connect(address: Address, { timeoutMs, tls }: ConnectOptions = {}): Promise<Connection> {
+  return new Promise((resolve, reject) => {
+    const socket = net.connect({ host: address.host, port: address.port, allowHalfOpen: true });
+    const timer = timeoutMs === undefined ? undefined : setTimeout(() => {
+      socket.destroy();
+      reject(connectTimeoutError(address, timeoutMs));
+    }, timeoutMs);
+    const onError = (error: unknown) => {
+      clearTimeout(timer);
+      socket.destroy();
+      reject(networkError("connect to", address, error));
+    };
+    const onReady = (connection: Connection) => {
+      clearTimeout(timer);
+      resolve(connection);
+    };
+    socket.once("error", onError);
+    socket.once("connect", () => {
+      socket.off("error", onError);
+      const connection = NodeConnection.of(socket);
+      if (tls === undefined) onReady(connection);
+      else connectSecurely(connection, address, tls).then(onReady, onError);
+    });
+  });
+}
+
+/** The machine's TCP. */
+export const nodeNetwork: Network = { listen, connect };

@@ -1,0 +1,137 @@
+/** The process in Bun and Node. */
+
+import * as fs from "node:fs";
+import { availableParallelism, hostname } from "node:os";
+import { resolve } from "node:path";
+import { isatty, type ReadStream, type WriteStream } from "node:tty";
+import { BrokenPipeError, type InputStream, type OutputStream, type Process } from "../../process.ts";
+import { codePagesRelease } from "../process/code_pages.ts";
+import { diskError, onDisk } from "../disk/disk_errors.ts";
+import { startNodeAgain } from "./node_child.ts";
+import { ReadableSource } from "./readable_source.ts";
+import { writeOwnFile } from "../disk/own_file.ts";
+import { showInPager } from "../process/pager.ts";
+import { cpuUsed, memoryOf } from "../process/process_usage.ts";
+import { runtimeDescription } from "../process/runtime_name.ts";
+import { tellReady } from "../process/service_manager.ts";
+import { makeTemporaryDirectory } from "../disk/temporary_directory.ts";
+import process from "node:process";
+
+/** Standard input, which is opened with the first read: it would keep the process alive. */
+class NodeInput implements InputStream {
+  readonly isTerminal: boolean;
+  readonly #stream: () => ReadStream;
+  #source: ReadableSource | null = null;
+
+  constructor(isTerminal: boolean, stream: () => ReadStream) {
+    this.isTerminal = isTerminal;
+    this.#stream = stream;
+  }
+
+  async read(target: Uint8Array): Promise<number> {
+    const source = this.#source ??= onDisk(
+      "read",
+      "standard input",
+      () => new ReadableSource(this.#stream()),
+    );
+    const length = await source.read(target);
+    if (length === -1 && source.failure !== null) throw diskError("read", "standard input", source.failure);
+    return Math.max(length, 0);
+  }
+
+  setRaw(isRaw: boolean): void {
+    this.#stream().setRawMode(isRaw);
+  }
+
+  isLost(): boolean {
+    return this.isTerminal && !isatty(0);
+  }
+}
+
+class NodeOutput implements OutputStream {
+  readonly isTerminal: boolean;
+  readonly #stream: WriteStream;
+  readonly #descriptor: number;
+
+  constructor(stream: WriteStream, descriptor: number) {
+    this.#stream = stream;
+    this.#descriptor = descriptor;
+    this.isTerminal = stream.isTTY === true;
+    // Each write reports its own failure; without a listener the first would end the process.
+    stream.on("error", () => {});
+  }
+
+  columns(): number | null {
+    return this.isTerminal ? this.#stream.columns ?? null : null;
+  }
+
+  write(bytes: Uint8Array): Promise<void> {
+    return new Promise((resolve, reject) => {
+      this.#stream.write(bytes, (error) => error ? reject(writeError(error)) : resolve());
+    });
+  }
+
+  writeNow(bytes: Uint8Array): void {
+    try {
+      for (let done = 0; done < bytes.length;) done += fs.writeSync(this.#descriptor, bytes, done);
+    } catch {
+      // There is no output left for a message.
+    }
+  }
+}
+
+function writeError(error: Error): Error {
+  const gone = ["EPIPE", "ERR_STREAM_DESTROYED"].includes(String((error as { code?: unknown }).code));
+  return gone ? new BrokenPipeError("write: broken pipe") : diskError("write", "the output", error);
+}
+
+/** The process as Bun or Node gives it. */
+export function nodeProcess(): Process {
+  return {
+    args: process.argv.slice(2),
+    pid: process.pid,
+    stdin: new NodeInput(isatty(0), () => process.stdin),
+    stdout: new NodeOutput(process.stdout, 1),
+    stderr: new NodeOutput(process.stderr, 2),
+    env: (name) => process.env[name],
+    environment: () => ({ ...process.env as Record<string, string> }),
+    tellReady,
+    writeOwnFile,
+    exit: (code) => process.exit(code),
+    outlivesTerminal: ignoresHangup(),
+    onSignal(signal, handler) {
+      process.on(signal, handler);
+      return () => process.off(signal, handler);
+    },
+    onUncaught(handler) {
+      process.on("uncaughtException", handler);
+      process.on("unhandledRejection", handler);
+    },
+    runtime: runtimeDescription(),
+    startAgain: startNodeAgain,
+    processors: availableParallelism,
+    showInPager,
+    hostName: hostname,
+    absolutePath: (path) => resolve(path),
+    makeTemporaryDirectory,
+    memory: () => memoryOf(process.memoryUsage()),
+    cpu: cpuUsed,
+    codeRelease: codePagesRelease,
+  };
+}
+
+/**
+ * Whether the process ignores SIGHUP, as nohup(1) starts it. Must be called before any listener for that signal is
+ * added, which would replace the inherited setting.
+ */
+function ignoresHangup(): boolean {
+  // Node resets the signals that it inherits. Shells note there which program they have started.
+  if (/(^|\/)nohup$/.test(process.env["_"] ?? "")) return true;
+  try {
+    const [, mask] = /^SigIgn:\s*([0-9a-f]+)$/m.exec(fs.readFileSync("/proc/self/status", "utf8"))!;
+    return (BigInt(`0x${mask}`) & 1n) === 1n;
+  } catch {
+    // Only Linux tells. Elsewhere too, nohup leaves no output on a terminal.
+    return !isatty(1) && !isatty(2);
+  }
+}

@@ -1,0 +1,110 @@
+/** TLS with node:tls, over any connection: for Deno and Node. Bun has a faster API. */
+
+import type * as tls from "node:tls";
+import type { Address, Connection } from "../../network/network.ts";
+import type { TlsClientSide, TlsServerSide, TlsSession } from "../../network/tls.ts";
+import { ConnectionStream } from "./connection_stream.ts";
+import { NodeConnection } from "./node_connection.ts";
+import type { SystemTlsContext } from "../network/tls_context.ts";
+import { distrustOf, endedError, handshakeError } from "../network/tls_errors.ts";
+
+/** The part of node:tls that its types lack: the verification result for the peer's certificate. */
+interface TlsHandle {
+  verifyError(): unknown;
+}
+
+/** While this many bytes are unread, the underlying connection is not read. node:tls has the same limit. */
+const UNREAD_BYTES = 65536;
+/** How long the last bytes may take to be sent when the connection closes, in milliseconds. */
+const LINGER_MS = 2000;
+
+class NodeTlsConnection extends NodeConnection {
+  readonly secured: Promise<TlsSession>;
+  #roomWaiter: (() => void) | null = null;
+
+  constructor(
+    carrier: Connection,
+    context: SystemTlsContext,
+    speak: (stream: ConnectionStream) => tls.TLSSocket,
+  ) {
+    const stream = new ConnectionStream(carrier);
+    const socket = speak(stream);
+    super(socket, carrier);
+    stream.room = () => this.#room();
+    this.secured = new Promise((resolve, reject) => {
+      socket.once("secure", () => resolve(sessionOf(socket, context)));
+      socket.once("error", (error) => reject(handshakeError(this.remote, error)));
+      for (const end of ["end", "close"]) socket.once(end, () => reject(endedError(this.remote)));
+    });
+    // Optional to await: reads fail as well.
+    this.secured.catch(() => {});
+  }
+
+  #room(): Promise<void> {
+    const isFull = this.socket.readableLength >= UNREAD_BYTES;
+    return isFull ? new Promise((resolve) => this.#roomWaiter = resolve) : Promise.resolve();
+  }
+
+  override read(target: Uint8Array): Promise<number> {
+    const reading = super.read(target);
+    this.#roomWaiter?.();
+    this.#roomWaiter = null;
+    return reading;
+  }
+
+  override write(bytes: Uint8Array): Promise<void> {
+    // Deno fails to write nothing over TLS.
+    return bytes.length === 0 ? Promise.resolve() : super.write(bytes);
+  }
+
+  /** Closes a moment later: node:tls may still be sending what was written. */
+  override close(): void {
+    if (this.isClosed) return;
+    this.isClosed = true;
+    const timer = setTimeout(() => this.socket.destroy(), LINGER_MS);
+    this.socket.end(() => {
+      clearTimeout(timer);
+      this.socket.destroy();
+    });
+    this.source.discard();
+  }
+}
+
+function sessionOf(socket: tls.TLSSocket, context: SystemTlsContext): TlsSession {
+  const { _handle: handle } = socket as unknown as { readonly _handle: TlsHandle };
+  const shown = socket.getPeerCertificate() as Partial<tls.PeerCertificate> | null;
+  const peer = shown?.raw ?? null;
+  // Deno has no separate error for it.
+  const isLate = Date.parse(shown?.valid_to ?? "") < Date.now();
+  const distrust = peer === null ? null : distrustOf(isLate ? "CERT_HAS_EXPIRED" : handle.verifyError());
+  return {
+    version: socket.getProtocol() ?? "",
+    cipher: socket.getCipher()?.name ?? "",
+    peer,
+    distrust: distrust !== null && !isLate && context.hasTrusted(peer!) ? null : distrust,
+  };
+}
+
+/** Starts TLS with a new client. The context must come from this platform. */
+export function acceptSecurely(carrier: Connection, { context, clientAuth }: TlsServerSide): Connection {
+  const own = context as SystemTlsContext;
+  return new NodeTlsConnection(carrier, own, (stream) => own.accept(stream, clientAuth));
+}
+
+/** Starts TLS with the server at `address`, and verifies its identity. */
+export async function connectSecurely(
+  carrier: Connection,
+  address: Address,
+  side: TlsClientSide,
+): Promise<Connection> {
+  const context = side.context as SystemTlsContext;
+  const connection = new NodeTlsConnection(
+    carrier,
+    context,
+    (stream) => context.connect(stream, address.host),
+  );
+  const refusal = context.refusal(address, await connection.secured, side);
+  if (refusal === null) return connection;
+  connection.close();
+  throw refusal;
+}

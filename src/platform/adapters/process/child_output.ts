@@ -1,0 +1,21 @@
+/** What a child process prints, read into buffers of the caller. */
+
+import type { ChildProcess } from "../../process.ts";
+
+export function readerOf(stream: AsyncIterable<Uint8Array>): ChildProcess["stdout"] {
+  const chunks = stream[Symbol.asyncIterator]();
+  let rest: Uint8Array = new Uint8Array(0);
+  return {
+    async read(target) {
+      while (rest.length === 0) {
+        const { done, value } = await chunks.next();
+        if (done === true) return 0;
+        rest = value;
+      }
+      const part = rest.subarray(0, target.length);
+      target.set(part);
+      rest = rest.subarray(part.length);
+      return part.length;
+    },
+  };
+}

@@ -1,0 +1,172 @@
+/**
+ * Makes one JavaScript module of a user's file and what it imports. Imports resolve as in an editor: packages by `main`
+ * or `exports`, files without an ending, and the `paths` of tsconfig.json. Bun has a bundler; Deno and Node use Rolldown.
+ */
+
+import { readFileSync } from "node:fs";
+import { dirname, resolve } from "node:path";
+import process from "node:process";
+import { stripVTControlCharacters } from "node:util";
+import type * as Rolldown from "rolldown";
+import { messageOf, UsageError } from "../../../core/errors.ts";
+import { savedText } from "../../../core/text/text_file.ts";
+import { CODE_FILE, moduleText, runtimeName, withModuleMark } from "./user_modules.ts";
+
+export interface BundleOptions {
+  /** The name of a module that Sluice provides. */
+  readonly provided: string;
+  /** The source of that module. With null it stays an import, and the bundle is for other machines. */
+  readonly providedText: string | null;
+  /** The sources of modules that have no file, by their absolute paths. */
+  readonly files?: Readonly<Record<string, string>>;
+  /** Changes the source of each module that has a file. */
+  readonly adapt?: (path: string, text: string) => string;
+}
+
+export interface UserBundle {
+  readonly code: string;
+  /** The source map, as JSON. */
+  readonly map: string;
+  /** The folder from which the map names its sources. */
+  readonly folder: string;
+}
+
+/** Throws {@link UsageError} with the place of a syntax error or of an import that cannot be resolved. */
+export function bundleUserCode(path: string, options: BundleOptions): Promise<UserBundle> {
+  const { Bun: bun } = globalThis as { readonly Bun?: BunBundler };
+  return bun === undefined ? bundleByRolldown(path, options) : bundleByBun(bun, path, options);
+}
+
+function sourceOf(path: string, { providedText, files, adapt }: BundleOptions): string {
+  const given = files?.[path];
+  if (given !== undefined) return given;
+  const text = moduleText(path, { isPortable: providedText === null });
+  return adapt?.(path, text) ?? text;
+}
+
+function unresolved(specifier: string): string {
+  const advice = /^[./#]/.test(specifier) ? "" : "; is the package installed?";
+  return `Could not resolve "${specifier}"${advice}`;
+}
+
+interface BunBundler {
+  build(options: object): Promise<{
+    readonly success: boolean;
+    readonly logs: readonly BunMessage[];
+    readonly outputs: readonly { readonly kind: string; readonly path: string; text(): Promise<string> }[];
+  }>;
+}
+
+interface BunMessage {
+  readonly level: string;
+  readonly message: string;
+  readonly specifier?: string;
+  readonly position: { readonly file: string; readonly line: number; readonly column: number } | null;
+}
+
+type BunHook = (filter: object, handle: (module: { readonly path: string }) => object | undefined) => void;
+
+async function bundleByBun(bun: BunBundler, path: string, options: BundleOptions): Promise<UserBundle> {
+  const { provided, providedText } = options;
+  const isPortable = providedText === null;
+  const setup = (build: { readonly onResolve: BunHook; readonly onLoad: BunHook }) => {
+    build.onResolve({ filter: new RegExp(`^(${provided}$|(npm|jsr):)`) }, ({ path }) => {
+      return path === provided && !isPortable ? { path, namespace: "provided" } : { path, external: true };
+    });
+    build.onLoad({ filter: /./, namespace: "provided" }, () => ({ contents: providedText, loader: "js" }));
+    build.onLoad({ filter: CODE_FILE, namespace: "file" }, ({ path }) => {
+      return { contents: sourceOf(path, options), ...(path.endsWith(".node") && { loader: "js" }) };
+    });
+  };
+  const { success, logs, outputs } = await bun.build({
+    entrypoints: [path],
+    ...(options.files && { files: options.files }),
+    target: "node",
+    format: "esm",
+    sourcemap: "external",
+    plugins: [{ name: "sluice", setup }],
+    throw: false,
+  });
+  if (!success) {
+    const { position, specifier, message } = logs.find(({ level }) => level === "error")!;
+    const place = position === null || position.line < 1
+      ? path
+      : `${position.file}:${position.line}:${position.column}`;
+    throw new UsageError(`${place}: ${specifier === undefined ? message : unresolved(specifier)}`);
+  }
+  const asset = outputs.find(({ kind }) => kind === "asset");
+  if (asset !== undefined) {
+    throw new UsageError(
+      `${path}: cannot import ${asset.path}; expected JavaScript, TypeScript, JSON or text`,
+    );
+  }
+  const text = (wanted: string) => outputs.find(({ kind }) => kind === wanted)!.text();
+  return { code: await text("entry-point"), map: await text("sourcemap"), folder: process.cwd() };
+}
+
+/** Set by the package and by Deno's executable, which each know where their Rolldown is. */
+const loader = Symbol.for("sluice.loadBundler");
+
+function loadRolldown(): Promise<typeof Rolldown> {
+  const { [loader]: load } = globalThis as { readonly [loader]?: () => Promise<typeof Rolldown> };
+  // A variable keeps it out of Bun's executable.
+  const name = "rolldown";
+  return load === undefined ? import(name) : load();
+}
+
+function rolldownPlugin(options: BundleOptions): Rolldown.Plugin {
+  const { provided, providedText, files = {} } = options;
+  const isPortable = providedText === null;
+  return {
+    name: "sluice",
+    resolveId(specifier) {
+      if (specifier === provided) return { id: provided, external: isPortable };
+      if (Object.hasOwn(files, specifier)) return specifier;
+      const id = runtimeName(specifier);
+      return id === null ? null : { id, external: true };
+    },
+    load(id) {
+      if (id === provided) return providedText;
+      if (id.startsWith("\0") || id.endsWith(".json")) return null;
+      if (!CODE_FILE.test(id)) {
+        return { code: savedText(id, new Uint8Array(readFileSync(id))), moduleType: "text" };
+      }
+      return {
+        code: withModuleMark(sourceOf(id, options), id),
+        ...(id.endsWith(".node") && { moduleType: "js" }),
+      };
+    },
+  };
+}
+
+/** The place and the first line of a message of Rolldown, which goes on with a drawing of the source. */
+function rolldownError({ code, id, loc, exporter, message }: Rolldown.RolldownLog, path: string): UsageError {
+  const file = resolve(dirname(path), id ?? path);
+  const place = loc === undefined ? file : `${file}:${loc.line}:${loc.column + 1}`;
+  const reason = stripVTControlCharacters(message).split("\n")[0]!.replace(/^\[\w+\] (Error: )?/, "");
+  return new UsageError(
+    `${place}: ${code === "UNRESOLVED_IMPORT" && exporter ? unresolved(exporter) : reason}`,
+  );
+}
+
+async function bundleByRolldown(path: string, options: BundleOptions): Promise<UserBundle> {
+  const { build } = await loadRolldown();
+  const folder = dirname(path);
+  const missing: Rolldown.RolldownLog[] = [];
+  const { output: [{ code, map, imports }] } = await build({
+    input: path,
+    cwd: folder,
+    platform: "node",
+    tsconfig: true,
+    plugins: [rolldownPlugin(options)],
+    onLog: (_, log) => void (log.code === "UNRESOLVED_IMPORT" && missing.push(log)),
+    write: false,
+    output: { dir: folder, format: "esm", codeSplitting: false, sourcemap: "hidden" },
+  }).catch((error: { readonly errors?: readonly Rolldown.RolldownLog[] }) => {
+    throw rolldownError(error.errors?.[0] ?? { message: messageOf(error) }, path);
+  });
+  // A missing package is no error until it is needed: many packages try to require an optional one.
+  const needed = missing.find(({ exporter }) => imports.includes(exporter ?? ""));
+  if (needed !== undefined) throw rolldownError(needed, path);
+  return { code, map: map!.toString(), folder };
+}

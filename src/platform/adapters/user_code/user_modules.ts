@@ -1,0 +1,89 @@
+/** The modules of a user's program as every bundler gets them, so that a program means the same on every runtime. */
+
+import { existsSync, readFileSync } from "node:fs";
+import { isBuiltin } from "node:module";
+import { dirname } from "node:path";
+import { pathToFileURL } from "node:url";
+import { UsageError } from "../../../core/errors.ts";
+import { savedText } from "../../../core/text/text_file.ts";
+
+/** The endings of the files that {@link moduleText} reads. */
+export const CODE_FILE = /\.([cm]?[jt]sx?|node)$/;
+
+/** The name under which the runtime resolves an import; null for an import that belongs into the bundle. */
+export function runtimeName(specifier: string): string | null {
+  if (/^(node|bun|npm|jsr|https?):/.test(specifier)) return specifier;
+  return isBuiltin(specifier) ? `node:${specifier}` : null;
+}
+
+/** Comments and quoted strings, which stay as they are, or a property of `import.meta`. */
+const META = /\/\/.*|\/\*[^]*?\*\/|"(?:\\.|[^"\\\n])*"|'(?:\\.|[^'\\\n])*'|\bimport\.meta\.(\w+)/g;
+
+/** The properties of `import.meta` for a file, in the names of Node, Deno and Bun. */
+export function metaOf(path: string): Readonly<Record<string, string | boolean>> {
+  const folder = dirname(path);
+  return { url: pathToFileURL(path).href, filename: path, path, dirname: folder, dir: folder, main: false };
+}
+
+/** Lets a module find the files beside it, although it runs as a part of a bundle. */
+function withOwnMeta(text: string, path: string): string {
+  if (!text.includes("import.meta.")) return text;
+  const meta = metaOf(path);
+  return text.replace(
+    META,
+    (found, name = "") => Object.hasOwn(meta, name) ? JSON.stringify(meta[name]) : found,
+  );
+}
+
+/** The same for the variables of CommonJS. They go on the first line, so that line numbers stay right. */
+function withOwnVariables(text: string, path: string): string {
+  const variables = Object.entries({ __dirname: dirname(path), __filename: path })
+    .filter(([name]) =>
+      text.includes(name) && !new RegExp(`\\b${name}\\s*(=[^=]|:)|[{,]\\s*${name}\\s*}`).test(text)
+    )
+    .map(([name, value]) => `var ${name} = ${JSON.stringify(value)};`);
+  return variables.length === 0 ? text : variables.join("") + text.replace(/^#!/, "//");
+}
+
+export function isInstalled(path: string): boolean {
+  return /[/\\]node_modules[/\\]/.test(path);
+}
+
+/** True when a module's text seems to export something in the way of CommonJS. */
+export function hasCommonJsExports(text: string): boolean {
+  return /\bmodule\.exports\b|\bexports\.\w+\s*=|^\s*export\s*=/m.test(text);
+}
+
+/**
+ * Marks a user's file with `import` statements as an ES module. Below `"type": "commonjs"`, which `npm init` writes,
+ * Rolldown takes a file without exports for CommonJS, and nothing waits for its top-level `await`.
+ */
+export function withModuleMark(text: string, path: string): string {
+  const hasImports = /^\s*import\s*(["'{*]|\s[\w$]+\s*(,|from\b))/m.test(text);
+  return hasImports && !isInstalled(path) && !hasCommonJsExports(text) ? `${text}\n;export {};` : text;
+}
+
+/** True for a native addon and for the files of a package that builds one: they look for files at run time. */
+function isNative(path: string): boolean {
+  if (path.endsWith(".node")) return true;
+  const folder = /^.*[/\\]node_modules[/\\](@[^/\\]+[/\\])?[^/\\]+/.exec(path)?.[0];
+  return folder !== undefined && existsSync(`${folder}/binding.gyp`);
+}
+
+/**
+ * The source of the module at `path`. A bundle that `isPortable` runs on other machines, so it cannot load files of this
+ * one. Throws {@link UsageError} for a file that cannot be a part of the bundle.
+ */
+export function moduleText(path: string, { isPortable }: { readonly isPortable: boolean }): string {
+  if (isNative(path)) {
+    if (isPortable) throw new UsageError(`${path} needs a native addon, which cannot be deployed`);
+    const name = JSON.stringify(path);
+    return `module.exports = require("node:module").createRequire(${name})(${name});`;
+  }
+  const bytes = readFileSync(path);
+  const text = withOwnVariables(
+    isInstalled(path) ? bytes.toString() : savedText(path, new Uint8Array(bytes)),
+    path,
+  );
+  return isPortable ? text : withOwnMeta(text, path);
+}

@@ -1,0 +1,59 @@
+/**
+ * Short ways between the processes of one machine. An advertised address may work only from outside, as behind a mapped
+ * port or a load balancer, so these processes connect to the address at which the other one listens.
+ */
+
+import { isSameAddress } from "./address.ts";
+import type { Datagrams } from "./datagrams.ts";
+import type { Address, Network } from "./network.ts";
+import type { Platform } from "../platform.ts";
+
+export interface LocalRoute {
+  /** The address in the cluster's metadata. */
+  readonly advertised: Address;
+  /** Where that listener is reached on this machine. */
+  readonly local: Address;
+}
+
+/** The route to a listener that is bound to `bound`. */
+export function localRoute({ host, port }: Address, bound: Address): LocalRoute {
+  const loopbacks: Readonly<Record<string, string>> = { "0.0.0.0": "127.0.0.1", "::": "::1" };
+  return {
+    advertised: { host, port },
+    local: { host: loopbacks[bound.host] ?? bound.host, port: bound.port },
+  };
+}
+
+/**
+ * The same platform, whose connections and datagrams take the current `routes`. On such a route a certificate may have
+ * any name that the machine advertises: its own host name, which a controller advertises by default, is rarely in it.
+ */
+export function withLocalRoutes(platform: Platform, routes: () => readonly LocalRoute[]): Platform {
+  const localOf = (address: Address) =>
+    routes().find(({ advertised }) => isSameAddress(advertised, address))?.local;
+  const network: Network = {
+    listen: (address, options) => platform.network.listen(address, options),
+    connect(address, options) {
+      const local = localOf(address);
+      if (local === undefined || options?.tls === undefined) {
+        return platform.network.connect(local ?? address, options);
+      }
+      const hosts = [
+        ...new Set([address, ...routes().map(({ advertised }) => advertised)].map(({ host }) => host)),
+      ];
+      return platform.network.connect(local, { ...options, tls: { ...options.tls, hosts } });
+    },
+  };
+  const { datagrams: direct } = platform;
+  const datagrams: Datagrams | undefined = direct && {
+    async open(address, onMessage) {
+      const socket = await direct.open(address, onMessage);
+      return {
+        address: socket.address,
+        send: (bytes, to) => socket.send(bytes, localOf(to) ?? to),
+        close: () => socket.close(),
+      };
+    },
+  };
+  return { ...platform, network, ...(datagrams && { datagrams }) };
+}

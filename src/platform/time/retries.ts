@@ -1,0 +1,60 @@
+/** The back-off and the deadline of an action that is repeated until it succeeds. */
+
+import { backoffMs, MAX_RETRY_MS } from "./backoff.ts";
+import type { Platform } from "../platform.ts";
+
+export interface RetryOptions {
+  /** How long after the start the last attempt may begin, in milliseconds; at any time unless it is set. */
+  readonly timeoutMs?: number;
+  /** The first back-off, in milliseconds. */
+  readonly backoffMs?: number;
+  /** The longest back-off, in milliseconds; that of Kafka's clients unless it is set. */
+  readonly maxBackoffMs?: number;
+}
+
+export class Retries {
+  /** When the next attempt may begin after {@link postpone}, on the monotonic clock. */
+  notBeforeMs = 0;
+  readonly #platform: Pick<Platform, "clock" | "timers" | "random">;
+  readonly #options: RetryOptions;
+  readonly #startMs: number;
+  #failures = 0;
+  /** The back-off before the next attempt, once it is needed. */
+  #waitMs: number | null = null;
+
+  /** The time counts from now on. */
+  constructor(platform: Pick<Platform, "clock" | "timers" | "random">, options: RetryOptions = {}) {
+    this.#platform = platform;
+    this.#options = options;
+    this.#startMs = platform.clock.monotonicMs();
+  }
+
+  /** Whether the next attempt begins within `timeoutMs` after the start. */
+  isWithin(timeoutMs: number): boolean {
+    return this.#platform.clock.monotonicMs() + this.#nextWaitMs() - this.#startMs <= timeoutMs;
+  }
+
+  /** Resolves with true when it is time for the next attempt, and at once with false if that would begin too late. */
+  async next(timeoutMs: number = this.#options.timeoutMs ?? Infinity): Promise<boolean> {
+    if (!this.isWithin(timeoutMs)) return false;
+    await this.#platform.timers.sleep(this.#nextWaitMs());
+    this.#waitMs = null;
+    return true;
+  }
+
+  /** Sets {@link notBeforeMs} after a failure, for callers that do something else meanwhile. */
+  postpone(): void {
+    this.notBeforeMs = this.#platform.clock.monotonicMs() + this.#nextWaitMs();
+    this.#waitMs = null;
+  }
+
+  /** After a success the next failure counts as the first one. */
+  reset(): void {
+    this.#failures = 0;
+  }
+
+  #nextWaitMs(): number {
+    const { backoffMs: firstMs = 20, maxBackoffMs: maxMs = Math.max(firstMs, MAX_RETRY_MS) } = this.#options;
+    return this.#waitMs ??= backoffMs(++this.#failures, { firstMs, maxMs }, this.#platform.random);
+  }
+}

@@ -1,0 +1,142 @@
+/**
+ * Remembers how far this node has seen the metadata log committed, in a file beside the log's directory. A log that
+ * ends earlier at the next start has lost committed records, and a leader whose log ends earlier has lost them too.
+ * The mark follows the log within a second, and never passes its durable part. Kafka ignores the file.
+ */
+
+import { encodeUtf8 } from "../../core/bytes/bytes.ts";
+import { messageOf, UsageError } from "../../core/errors.ts";
+import type { LeaderEpoch, Offset } from "../../core/ids.ts";
+import type { Logger } from "../../core/logger.ts";
+import { SharedRuns } from "../../core/work/shared_runs.ts";
+import { readIfPresent } from "../../log/files/checkpoint_file.ts";
+import { DiskError } from "../../platform/disk.ts";
+import type { Platform, Timer } from "../../platform/platform.ts";
+import type { OffsetAndEpoch } from "../../raft/types.ts";
+import { crc32c } from "../../records/checksums/crc32c.ts";
+import type { MetadataLog } from "./metadata_log.ts";
+
+export const COMMIT_MARK = ".sluice_committed";
+const SAVE_DELAY_MS = 1000;
+
+/** The end of the committed records. */
+export interface Committed extends OffsetAndEpoch {
+  /** The number of voters at that time. */
+  readonly voters: number;
+}
+
+interface CommitMarkParts extends Pick<Platform, "disk" | "timers"> {
+  /** The data directory with the metadata log. */
+  readonly directory: string;
+  readonly log: Pick<MetadataLog, "flushedTo">;
+  readonly logger: Logger;
+}
+
+export class CommitMark {
+  readonly path: string;
+  /** The mark of the last process; null when there is none. */
+  found: Committed | null;
+  readonly #parts: CommitMarkParts;
+  readonly #writes = new SharedRuns(() => this.#write());
+  #unsaved: Committed | null = null;
+  #timer: Timer | null = null;
+
+  /** Reads the file. A corrupt one is reported and ignored. Throws DiskError. */
+  constructor(parts: CommitMarkParts) {
+    this.#parts = parts;
+    this.path = `${parts.directory}/${COMMIT_MARK}`;
+    const bytes = readIfPresent(parts.disk, this.path);
+    this.found = bytes && decode(bytes);
+    if (bytes !== null && this.found === null) {
+      parts.logger.warn("ignored a corrupt file", { path: this.path });
+    }
+  }
+
+  /** Moves the mark forward; the file follows soon. */
+  advance(committed: Committed): void {
+    if (committed.offset <= (this.found?.offset ?? 0)) return;
+    this.#unsaved = committed;
+    this.#timer ??= this.#parts.timers.after(SAVE_DELAY_MS, () => void this.save());
+  }
+
+  /** Writes the file now. A failure is logged: the older mark stays valid. */
+  save(): Promise<void> {
+    this.cancel();
+    return this.#writes.run();
+  }
+
+  /** Gives up the records that the last process saw committed. Throws DiskError. */
+  remove(): void {
+    this.found = null;
+    this.#parts.disk.remove(this.path);
+  }
+
+  /** Drops the pending write. */
+  cancel(): void {
+    this.#timer?.cancel();
+    this.#timer = null;
+  }
+
+  async #write(): Promise<void> {
+    const { disk, log, logger } = this.#parts;
+    const committed = this.#unsaved;
+    this.#unsaved = null;
+    if (committed === null || !await log.flushedTo(committed.offset)) return;
+    try {
+      await disk.writeFileAtomic(this.path, encodeUtf8(lineOf(committed)));
+    } catch (error) {
+      if (!(error instanceof DiskError)) throw error;
+      // A full disk and a lack of open files have reports of their own.
+      logger[error.isPassing ? "debug" : "warn"]("could not save the commit mark", {
+        reason: messageOf(error),
+      });
+    }
+  }
+}
+
+/**
+ * Compares a log that was just opened with its mark. Other controllers have the records that it lacks. Without any,
+ * the node must not start, because its newer topics would be unknown. Throws {@link UsageError} then.
+ */
+export function checkCommitted(
+  log: MetadataLog,
+  mark: CommitMark,
+  { logger }: { readonly logger: Logger },
+): void {
+  const { found, path } = mark;
+  if (found === null || found.offset <= log.endOffset) return;
+  const lost = `the metadata log in ${log.directory} has lost the committed offsets ${log.endOffset} to ${
+    found.offset - 1
+  }`;
+  const accept = `to accept the loss of the newest topics and configs, delete ${path}`;
+  if (found.voters > 1) {
+    return logger.warn(`${lost}: waiting for a controller that has them. If none has, ${accept} and restart`);
+  }
+  // Deleting the whole directory is a decision too. The node reports the partitions that it then sets aside.
+  if (log.isNew) return mark.remove();
+  log.abandon();
+  throw new UsageError(`${lost}, and no other controller has a copy: restore a backup, or, ${accept}`);
+}
+
+/** Throws {@link UsageError} when a leader asks for the truncation of committed records: it has lost them. */
+export function checkTruncation(endOffset: Offset, { found, path }: CommitMark): void {
+  if (found === null || endOffset >= found.offset) return;
+  throw new UsageError(
+    `the active controller is missing the committed metadata offsets ${endOffset} to ${found.offset - 1}, ` +
+      `which this node has. Stop all nodes and run "sluice cluster recover" on this node's directory, or ` +
+      `delete ${path} to abandon its metadata`,
+  );
+}
+
+/** The three numbers, and their checksum. */
+function lineOf({ offset, epoch, voters }: Committed): string {
+  const numbers = `${offset} ${epoch} ${voters}`;
+  return `${numbers} ${crc32c(encodeUtf8(numbers)) >>> 0}\n`;
+}
+
+function decode(bytes: Uint8Array): Committed | null {
+  const text = new TextDecoder().decode(bytes).trim();
+  const [offset = NaN, epoch = NaN, voters = NaN] = text.split(" ").map(Number);
+  const committed = { offset: offset as Offset, epoch: epoch as LeaderEpoch, voters };
+  return lineOf(committed).trim() === text ? committed : null;
+}

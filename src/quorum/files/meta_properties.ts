@@ -1,0 +1,137 @@
+/**
+ * `meta.properties`: says which node of which cluster a log directory belongs to (KIP-631, KIP-858). Written on the
+ * first start, so that no formatting step is needed; afterwards a directory of another node or cluster is refused.
+ */
+
+import { parseProperties } from "../../config/sources/properties_file.ts";
+import { encodeUtf8 } from "../../core/bytes/bytes.ts";
+import { UsageError } from "../../core/errors.ts";
+import type { NodeId, Uuid } from "../../core/ids.ts";
+import { parseUuid, uuidFromRandom } from "../../core/bytes/uuid.ts";
+import { parentOf } from "../../log/files/paths.ts";
+import type { Disk } from "../../platform/disk.ts";
+import type { Random } from "../../platform/platform.ts";
+
+export const META_PROPERTIES = "meta.properties";
+
+/** The content of the file. */
+export interface MetaProperties {
+  readonly clusterId: string;
+  readonly nodeId: NodeId;
+  /** The identity of the directory. A directory that was emptied gets another one (KIP-853). */
+  readonly directoryId: Uuid;
+}
+
+/** The cluster and node that a directory must belong to. */
+export interface ExpectedMeta {
+  readonly nodeId: NodeId;
+  /** Any cluster when undefined; a new directory then gets a cluster id of its own. */
+  readonly clusterId: string | undefined;
+}
+
+/** The content of a directory's file; null when there is none. Throws {@link UsageError} when it cannot be read. */
+export function readMetaProperties(
+  { disk, random }: { readonly disk: Disk; readonly random: Random },
+  directory: string,
+): MetaProperties | null {
+  const path = `${directory}/${META_PROPERTIES}`;
+  return isWritten(disk, path)
+    ? parseMetaProperties(path, new TextDecoder().decode(disk.readFile(path)), random)
+    : null;
+}
+
+/** Reads a directory's file, writing it first when the directory is new. Throws {@link UsageError} on a mismatch. */
+export async function openMetaProperties(
+  machine: { readonly disk: Disk; readonly random: Random },
+  directory: string,
+  expected: ExpectedMeta,
+): Promise<MetaProperties> {
+  const { disk, random } = machine;
+  const path = `${directory}/${META_PROPERTIES}`;
+  if (isWritten(disk, path)) {
+    const found = parseMetaProperties(path, new TextDecoder().decode(disk.readFile(path)), random);
+    checkMeta(path, found, expected);
+    if (!found.isComplete) await disk.writeFileAtomic(path, encodeMetaProperties(found));
+    const { clusterId, nodeId, directoryId } = found;
+    return { clusterId, nodeId, directoryId };
+  }
+  await makeDurableDirectory(disk, directory);
+  const randomBytes = (length: number) => random.bytes(length);
+  const meta: MetaProperties = {
+    clusterId: expected.clusterId ?? uuidFromRandom(randomBytes),
+    nodeId: expected.nodeId,
+    directoryId: uuidFromRandom(randomBytes),
+  };
+  await disk.writeFileAtomic(path, encodeMetaProperties(meta));
+  return meta;
+}
+
+/** Whether a directory has the file. An empty file tells that an operator wants the directory to be filled again. */
+export function hasMetaProperties(disk: Disk, directory: string): boolean {
+  return isWritten(disk, `${directory}/${META_PROPERTIES}`);
+}
+
+function isWritten(disk: Disk, path: string): boolean {
+  return disk.exists(path) && disk.fileSize(path) > 0;
+}
+
+/** Creates a directory that survives a crash, together with those above it. It may exist already. */
+async function makeDurableDirectory(disk: Disk, directory: string): Promise<void> {
+  const unsynced = [parentOf(directory)];
+  while (!disk.exists(unsynced.at(-1)!)) unsynced.push(parentOf(unsynced.at(-1)!));
+  disk.makeDirectory(directory);
+  for (const path of unsynced) await disk.syncDirectory(path);
+}
+
+function checkMeta(path: string, found: MetaProperties, expected: ExpectedMeta): void {
+  if (found.nodeId !== expected.nodeId) {
+    throw new UsageError(
+      `${path} belongs to node ${found.nodeId}, but this node is ${expected.nodeId}: ` +
+        `start it with node.id=${found.nodeId}, or give it another data directory`,
+    );
+  }
+  if (expected.clusterId !== undefined && found.clusterId !== expected.clusterId) {
+    throw new UsageError(
+      `${path} belongs to cluster ${found.clusterId}, but this node is configured for cluster ` +
+        `${expected.clusterId}: give it another data directory, or remove this one if its data is no ` +
+        "longer needed",
+    );
+  }
+}
+
+/** The content of the file. */
+export function encodeMetaProperties(meta: MetaProperties): Uint8Array<ArrayBuffer> {
+  return encodeUtf8(
+    `#\nnode.id=${meta.nodeId}\ndirectory.id=${meta.directoryId}\nversion=1\ncluster.id=${meta.clusterId}\n`,
+  );
+}
+
+/** Parses the file. A missing directory.id (before Kafka 3.7) is generated. */
+function parseMetaProperties(
+  path: string,
+  text: string,
+  random: Random,
+): MetaProperties & { readonly isComplete: boolean } {
+  const entries = new Map([...parseProperties(text)].map(([name, value]) => [name, value.trim()]));
+  const version = entries.get("version");
+  const clusterId = entries.get("cluster.id");
+  const nodeId = entries.get("node.id") ?? entries.get("broker.id");
+  if (version === "0") {
+    throw new UsageError(
+      `${path} belongs to a Kafka cluster that uses ZooKeeper: migrate that cluster to KRaft with Kafka ` +
+        "3.9 first, or give this node another data directory",
+    );
+  }
+  if (version !== "1" || clusterId === undefined || nodeId === undefined || !/^\d+$/.test(nodeId)) {
+    throw new UsageError(`read ${path}: expected version=1, cluster.id and node.id, got "${text.trim()}"`);
+  }
+  const directoryId = entries.get("directory.id");
+  return {
+    clusterId,
+    nodeId: Number(nodeId) as NodeId,
+    directoryId: directoryId === undefined
+      ? uuidFromRandom((length) => random.bytes(length))
+      : parseUuid(directoryId),
+    isComplete: directoryId !== undefined,
+  };
+}

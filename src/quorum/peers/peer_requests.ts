@@ -1,0 +1,89 @@
+/** Sends raft's requests to other controllers, as Kafka's messages. */
+
+import type { BrokerConfig } from "../../config/broker_config.ts";
+import type { NodeId } from "../../core/ids.ts";
+import { type Address, NetworkError } from "../../platform/network/network.ts";
+import { ErrorCode } from "../../protocol/error_codes.ts";
+import type { EffectOf } from "../../raft/effects.ts";
+import type { Endpoint } from "../../raft/types.ts";
+import type { QuorumOptions } from "../options.ts";
+import { bootstrapEndpoint, controllerListener, quorumVoters } from "../raft_config.ts";
+import { askPeer, type PeerResponse } from "./wire.ts";
+
+/** Controllers that were found while this node ran get ids from here on downwards; those of the configs are higher. */
+const FIRST_FOUND_ID = -1_000_000;
+
+export class PeerRequests {
+  readonly #options: QuorumOptions;
+  /** Where `controller.quorum.voters` says that controllers are. */
+  readonly #listed: ReadonlyMap<NodeId, readonly Endpoint[]>;
+  /** Controllers that were not reached there, so that the addresses of the metadata log are used. */
+  readonly #moved = new Set<NodeId>();
+  /** Controllers that do not come from the configs. */
+  readonly #found = new Map<NodeId, Endpoint>();
+
+  constructor(options: QuorumOptions) {
+    this.#options = options;
+    this.#listed = new Map(quorumVoters(options.config).map(({ id, endpoints }) => [id, endpoints]));
+  }
+
+  /** Adds controllers that were found while this node ran; returns the ids for requests to them. */
+  take(controllers: readonly Address[]): readonly NodeId[] {
+    const name = controllerListener(this.#options.config);
+    this.#found.clear();
+    controllers.forEach(({ host, port }, index) =>
+      this.#found.set(FIRST_FOUND_ID - index as NodeId, { name, host, port })
+    );
+    return [...this.#found.keys()];
+  }
+
+  /** Resolves with the response, or null when it is invalid. Rejects with `NetworkError`. */
+  async ask({ to, endpoints, request }: EffectOf<"send">): Promise<PeerResponse | null> {
+    const { config, meta, transport, gossipKeys } = this.#options;
+    const targets = this.#targets(to, endpoints);
+    if (targets.length === 0) {
+      throw new NetworkError("unresolved", `reach node ${to}: its address is unknown`);
+    }
+    const timeoutMs = config.get("controller.quorum.request.timeout.ms");
+    try {
+      const answer = await askPeer(request, (api, body) => transport.send(targets, api, body, timeoutMs), {
+        clusterId: meta.clusterId,
+        listenerName: controllerListener(config),
+        ...fetchSizes(config),
+        gossipKeys,
+      });
+      if (answer !== null && WRONG_NODE_ERRORS.includes(answer.response.errorCode)) this.#tryElsewhere(to);
+      return answer;
+    } catch (error) {
+      if (error instanceof NetworkError) this.#tryElsewhere(to);
+      throw error;
+    }
+  }
+
+  /**
+   * The log has the addresses that controllers had when they last voted. When all of them have moved since, no leader
+   * can write the new ones, so the configured addresses come first.
+   */
+  #targets(to: NodeId, endpoints: readonly Endpoint[]): readonly Endpoint[] {
+    const bootstrap = this.#found.get(to) ??
+      (to < 0 ? bootstrapEndpoint(this.#options.config, to) : undefined);
+    if (bootstrap !== undefined) return [bootstrap];
+    const listed = this.#listed.get(to);
+    return listed === undefined || (this.#moved.has(to) && endpoints.length > 0) ? endpoints : listed;
+  }
+
+  #tryElsewhere(to: NodeId): void {
+    if (!this.#moved.delete(to)) this.#moved.add(to);
+  }
+}
+
+/** The errors of a node that is not the one that the request was for. */
+const WRONG_NODE_ERRORS: readonly number[] = [ErrorCode.INVALID_VOTER_KEY, ErrorCode.INCONSISTENT_CLUSTER_ID];
+
+/** The sizes of fetches from the metadata log and from snapshots. */
+export function fetchSizes(config: BrokerConfig) {
+  return {
+    fetchMaxBytes: config.get("controller.quorum.fetch.max.bytes"),
+    snapshotMaxBytes: config.get("controller.quorum.fetch.snapshot.max.bytes"),
+  };
+}

@@ -1,0 +1,65 @@
+/**
+ * Sends requests to other controllers, on two connections each: a Fetch waits at the leader for new records, and
+ * other requests (votes, new leaders, changes of voters) must not wait behind it.
+ */
+
+import type { ClientConnectionOptions } from "../../client/connection/connection.ts";
+import { Connections } from "../../client/connection/connections.ts";
+import { messageOf } from "../../core/errors.ts";
+import { NetworkError } from "../../platform/network/network.ts";
+import { ErrorCode } from "../../protocol/error_codes.ts";
+import { fetch } from "../../protocol/messages/01_fetch.ts";
+import type { Api, Decoded, Encodable } from "../../protocol/schema.ts";
+import type { Endpoint } from "../../raft/types.ts";
+import type { QuorumTransport } from "../options.ts";
+
+export class PeerTransport implements QuorumTransport {
+  readonly #connections: Connections;
+  /** The error of the last request to each address; none for those that answered. */
+  readonly #troubles = new Map<string, string>();
+  #isClosed = false;
+
+  constructor(options: ClientConnectionOptions) {
+    this.#connections = new Connections(options);
+  }
+
+  async send<A extends Api>(
+    endpoints: readonly Endpoint[],
+    api: A,
+    request: Encodable<A["request"]>,
+    timeoutMs: number,
+  ): Promise<Decoded<A["response"]>> {
+    const [endpoint] = endpoints;
+    if (endpoint === undefined) throw new NetworkError("unresolved", `send ${api.name}: no address is known`);
+    if (this.#isClosed) throw new NetworkError("closed", `send ${api.name}: this node is stopping`);
+    const address = `${endpoint.host}:${endpoint.port}`;
+    const lane = `${address}/${api.key === fetch.key ? "fetch" : "other"}`;
+    try {
+      const connection = await this.#connections.to({ host: endpoint.host, port: endpoint.port }, lane);
+      const response = await connection.send(api, request, { timeoutMs });
+      this.#note(address, response);
+      return response;
+    } catch (error) {
+      this.#troubles.set(address, messageOf(error));
+      throw error;
+    }
+  }
+
+  /** The current connection problems, a sentence for each peer; empty when all peers answered. */
+  get troubles(): readonly string[] {
+    return [...this.#troubles].map(([address, reason]) => `${address}: ${reason}`);
+  }
+
+  #note(address: string, response: unknown): void {
+    const { errorCode } = response as { readonly errorCode?: number };
+    if (errorCode === ErrorCode.INCONSISTENT_CLUSTER_ID) {
+      this.#troubles.set(address, "it belongs to another cluster (INCONSISTENT_CLUSTER_ID)");
+    } else this.#troubles.delete(address);
+  }
+
+  /** Closes all connections; pending requests reject. */
+  close(): void {
+    this.#isClosed = true;
+    this.#connections.closeAll();
+  }
+}

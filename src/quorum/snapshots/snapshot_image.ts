@@ -1,0 +1,91 @@
+/** From an image to a snapshot, and back. */
+
+import { concatenate } from "../../core/bytes/bytes.ts";
+import type { Offset } from "../../core/ids.ts";
+import { runSteps } from "../../core/work/runner.ts";
+import type { PlainSteps } from "../../core/work/steps.ts";
+import { MetadataDelta } from "../../metadata/replay/delta.ts";
+import { emptyImage, type MetadataImage, metadataVersionOf } from "../../metadata/image.ts";
+import {
+  decodeMetadataRecord,
+  encodeMetadataRecord,
+  type MetadataRecordDraft,
+} from "../../metadata/record_codec.ts";
+import type { Platform } from "../../platform/platform.ts";
+import type { OffsetAndEpoch } from "../../raft/types.ts";
+import { BatchBuilder } from "../../records/batch_builder.ts";
+import { type EncodedControlRecord, snapshotFooter, snapshotHeader } from "../files/control_records.ts";
+import type { MetadataLog } from "../files/metadata_log.ts";
+import type { SnapshotContent } from "./snapshot_files.ts";
+
+/** The size of the batches in a snapshot. */
+const BATCH_BYTES = 1024 * 1024;
+
+interface SnapshotParts {
+  readonly records: Iterable<MetadataRecordDraft>;
+  /** The voters and kraft.version. */
+  readonly control: readonly EncodedControlRecord[];
+}
+
+/** The bytes of a snapshot of `image` that has these of its records. */
+export async function encodeSnapshot(
+  image: MetadataImage,
+  loop: Pick<Platform, "clock" | "timers">,
+  parts: SnapshotParts,
+): Promise<Uint8Array<ArrayBuffer>> {
+  return await runSteps(encode(image, parts, loop.clock.wallMs()), { loop, what: "metadata snapshot" });
+}
+
+/** Record batches between a header and a footer, one record a step. */
+function* encode(
+  image: MetadataImage,
+  { records, control }: SnapshotParts,
+  timestamp: number,
+): PlainSteps<Uint8Array<ArrayBuffer>> {
+  const batches: Uint8Array[] = [];
+  let baseOffset = 0;
+  const add = (builder: BatchBuilder) => {
+    batches.push(builder.build());
+    baseOffset += builder.count;
+  };
+  const addControl = (all: readonly EncodedControlRecord[]) => {
+    const builder = new BatchBuilder({ baseOffset, isControl: true, partitionLeaderEpoch: 0 });
+    for (const record of all) builder.append({ timestamp, ...record });
+    add(builder);
+  };
+  addControl([snapshotHeader(image.timestampMs), ...control]);
+  const builder = new BatchBuilder({ baseOffset, partitionLeaderEpoch: 0 });
+  for (const record of records) {
+    builder.append({ timestamp, key: null, value: encodeMetadataRecord(record, metadataVersionOf(image)) });
+    if (builder.uncompressedBytes >= BATCH_BYTES) {
+      add(builder);
+      builder.reset({ baseOffset, partitionLeaderEpoch: 0 });
+    }
+    yield;
+  }
+  if (builder.count > 0) add(builder);
+  addControl([snapshotFooter()]);
+  return concatenate(batches);
+}
+
+/** Throws `DecodeError` when a record of the snapshot cannot be read. */
+export function imageOfSnapshot(
+  clusterId: string,
+  id: OffsetAndEpoch,
+  content: SnapshotContent,
+): MetadataImage {
+  const delta = new MetadataDelta(emptyImage(clusterId));
+  for (const value of content.values) delta.replay(decodeMetadataRecord(value));
+  const offset = (id.offset - 1) as Offset;
+  return delta.apply({ offset, epoch: id.epoch, timestampMs: content.timestampMs }).image;
+}
+
+/** The newest snapshot of a log and its image, which is empty without one. Throws `DecodeError` when it is damaged. */
+export function loadNewestImage(
+  clusterId: string,
+  log: MetadataLog,
+): { readonly snapshot: SnapshotContent | null; readonly image: MetadataImage } {
+  const [id, snapshot] = [log.newestSnapshot, log.loadNewestSnapshot()];
+  const isEmpty = id === null || snapshot === null;
+  return { snapshot, image: isEmpty ? emptyImage(clusterId) : imageOfSnapshot(clusterId, id, snapshot) };
+}

@@ -1,0 +1,102 @@
+/**
+ * Writes a snapshot of the image (KIP-630) when the log has grown enough since the last one, so that a restart reads
+ * little and the start of the log can be removed. One at a time, in steps that do not block the event loop.
+ */
+
+import { messageOf } from "../../core/errors.ts";
+import type { Offset } from "../../core/ids.ts";
+import type { MetadataImage } from "../../metadata/image.ts";
+import { snapshotRecords } from "../../metadata/replay/image_snapshot.ts";
+import { DiskError } from "../../platform/disk.ts";
+import type { OffsetAndEpoch, Voter } from "../../raft/types.ts";
+import {
+  type ControlSummary,
+  encodeControlRecord,
+  type EncodedControlRecord,
+} from "../files/control_records.ts";
+import type { MetadataLog } from "../files/metadata_log.ts";
+import type { QuorumOptions } from "../options.ts";
+import { snapshotName } from "./snapshot_files.ts";
+import { encodeSnapshot } from "./snapshot_image.ts";
+
+interface SnapshotterOptions extends Pick<QuorumOptions, "platform" | "config" | "logger"> {
+  readonly log: MetadataLog;
+}
+
+export class Snapshotter {
+  readonly #options: SnapshotterOptions;
+  #bytesSince = 0;
+  #lastMs: number;
+  #isWriting = false;
+  /** The committed voter set and kraft.version: they belong into every snapshot. */
+  #voters: readonly Voter[] | null = null;
+  #kraftVersion: number | null = null;
+
+  constructor(options: SnapshotterOptions) {
+    this.#options = options;
+    this.#lastMs = options.platform.clock.monotonicMs();
+  }
+
+  /** Counts a committed batch, or the content of a snapshot. */
+  onCommitted(sizeBytes: number, control: ControlSummary | null): void {
+    this.#bytesSince += sizeBytes;
+    this.#voters = control?.voterSets.at(-1)?.voters ?? this.#voters;
+    this.#kraftVersion = control?.kraftVersions.at(-1)?.version ?? this.#kraftVersion;
+  }
+
+  get isDue(): boolean {
+    if (this.#isWriting || this.#bytesSince === 0) return false;
+    const { config, platform: { clock } } = this.#options;
+    if (this.#bytesSince >= config.get("metadata.log.max.record.bytes.between.snapshots")) return true;
+    const intervalMs = config.get("metadata.log.max.snapshot.interval.ms");
+    return intervalMs > 0 && clock.monotonicMs() - this.#lastMs >= intervalMs;
+  }
+
+  /**
+   * Writes a snapshot of `image`. Calls `created` when it is durable, with the new start of the log if that has
+   * changed.
+   */
+  write(image: MetadataImage, created: (id: OffsetAndEpoch, logStart: Offset | null) => void): void {
+    this.#isWriting = true;
+    this.#bytesSince = 0;
+    this.#lastMs = this.#options.platform.clock.monotonicMs();
+    this.#write(image).then((id) => created(id, this.#removeOld())).catch((error) => {
+      // Nothing is lost: the log has everything, and the next snapshot is written when it is due.
+      this.#options.logger.warn("could not write a metadata snapshot", { reason: messageOf(error) });
+    }).finally(() => this.#isWriting = false);
+  }
+
+  /** Keeps old snapshots for now when they cannot be deleted. */
+  #removeOld(): Offset | null {
+    try {
+      return this.#options.log.removeOld();
+    } catch (error) {
+      if (!(error instanceof DiskError)) throw error;
+      this.#options.logger.warn("could not remove an old metadata snapshot", { reason: error.message });
+      return null;
+    }
+  }
+
+  async #write(image: MetadataImage): Promise<OffsetAndEpoch> {
+    const { log, platform, logger } = this.#options;
+    const id: OffsetAndEpoch = { offset: (image.offset + 1) as Offset, epoch: image.epoch };
+    const content = { records: snapshotRecords(image), control: this.#controlRecords() };
+    const bytes = await encodeSnapshot(image, platform, content);
+    // The next start does not recover the log below a snapshot. If that part were not durable, later records would
+    // follow a gap and be lost with it. A majority may have committed it before it is durable here.
+    if (!await log.flushedTo(id.offset)) throw new Error(`the log is not durable up to ${id.offset}`);
+    await platform.disk.writeFileAtomic(`${log.directory}/${snapshotName(id)}`, bytes);
+    log.addSnapshot(id);
+    logger.info("wrote a metadata snapshot", { offset: id.offset, epoch: id.epoch });
+    return id;
+  }
+
+  #controlRecords(): EncodedControlRecord[] {
+    const records: EncodedControlRecord[] = [];
+    if ((this.#kraftVersion ?? 0) > 0) {
+      records.push(encodeControlRecord({ type: "kraftVersion", kraftVersion: this.#kraftVersion! }));
+      if (this.#voters !== null) records.push(encodeControlRecord({ type: "voters", voters: this.#voters }));
+    }
+    return records;
+  }
+}

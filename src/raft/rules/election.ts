@@ -1,0 +1,192 @@
+/**
+ * Votes and pre-votes: who gets them, how they are counted, and how an election ends (Raft sections 5.2 and 5.4.1,
+ * KIP-595, KIP-996).
+ */
+
+import { NO_NODE } from "../../core/ids.ts";
+import { FENCED_LEADER_EPOCH, INVALID_REQUEST, INVALID_VOTER_KEY, NONE } from "../error_codes.ts";
+import type { VoteRequest, VoteResponse } from "../messages.ts";
+import type { Outstanding } from "../state/peers.ts";
+import type { Replica } from "../state/replica.ts";
+import type { CandidateState, ProspectiveState } from "../state/role_state.ts";
+import type { ReplicaKey } from "../types.ts";
+import { becomeCandidate, becomeFollower, becomeLeader, becomeProspective } from "./transitions.ts";
+import { becomeUnattached, becomeVoted } from "./transitions.ts";
+import { keyOf, sameReplica } from "../state/voters.ts";
+
+/** How long a replica lets another candidate go first, in milliseconds. */
+const YIELD_TO_CANDIDATE_MS = 80;
+/** How many elections in a row a replica starts without back-off because it knows that there is no leader. */
+const MAX_ELECTIONS_WITHOUT_BACKOFF = 8;
+
+export function handleVoteRequest(replica: Replica, token: number, request: VoteRequest): void {
+  const answer = (errorCode: number, voteGranted: boolean) =>
+    replica.reply(token, { type: "vote", ...replica.leaderInfo(errorCode), voteGranted });
+
+  if (request.replicaKey.id < 0 || request.replicaKey.id === replica.localKey.id) {
+    return answer(INVALID_REQUEST, false);
+  }
+  // KIP-853: the sender meant this node with its former disk, which may have voted and is gone.
+  if (request.voterKey.id >= 0 && !sameReplica(request.voterKey, replica.localKey)) {
+    return answer(INVALID_VOTER_KEY, false);
+  }
+  if (request.replicaEpoch < replica.epoch) return answer(FENCED_LEADER_EPOCH, false);
+  if (request.replicaEpoch > replica.epoch) becomeUnattached(replica, request.replicaEpoch);
+
+  const isUpToDate = replica.log.isUpToDate({ offset: request.lastOffset, epoch: request.lastOffsetEpoch });
+  if (request.preVote) {
+    const isGranted = isUpToDate && grantsPreVote(replica);
+    if (isGranted) giveWay(replica, request.replicaKey);
+    return answer(NONE, isGranted);
+  }
+  const isGranted = grantsVote(replica, request, isUpToDate);
+  if (isGranted && replica.votedKey === null) becomeVoted(replica, request.replicaKey);
+  answer(NONE, isGranted);
+}
+
+/**
+ * Two replicas that ask for pre-votes at the same time would both get them, become candidates, vote for themselves
+ * and time out. So the one with the higher id lets the other one go first.
+ */
+function giveWay(replica: Replica, other: ReplicaKey): void {
+  const { state, nowMs } = replica;
+  if (state.role === "prospective" && other.id < replica.localKey.id) {
+    state.standsAtMs = nowMs + YIELD_TO_CANDIDATE_MS;
+  }
+}
+
+/**
+ * A pre-vote is no promise, so each replica without a live leader grants it (KIP-996). A replica that has fetched
+ * from the leader in this epoch considers it alive until its fetch timeout.
+ */
+function grantsPreVote(replica: Replica): boolean {
+  const state = replica.state;
+  if (state.role === "leader") return false;
+  return state.role !== "follower" || !state.hasFetched;
+}
+
+/**
+ * Each replica has one vote an epoch. It gives it to a candidate whose log is at least as up to date, and only while
+ * it knows no leader (Raft sections 5.2 and 5.4.1).
+ */
+function grantsVote(replica: Replica, request: VoteRequest, isUpToDate: boolean): boolean {
+  if (replica.votedKey !== null) {
+    return sameReplica(replica.votedKey, request.replicaKey) && replica.votedKey.id !== replica.localKey.id;
+  }
+  if (replica.leaderId !== NO_NODE) return false;
+  return isUpToDate;
+}
+
+/** Counts a vote of the running election. Answers to earlier elections are ignored. */
+export function handleVoteResponse(replica: Replica, sent: Outstanding, response: VoteResponse): void {
+  const state = replica.state;
+  if (state.role !== "prospective" && state.role !== "candidate") return;
+  if (response.errorCode !== NONE) return replica.peers.backOff(sent.to, replica.nowMs);
+  state.tally.record(sent.to, response.voteGranted);
+}
+
+/** Starts, wins or ends an election as timers and votes demand; true when the role has changed. */
+export function pollElection(replica: Replica): boolean {
+  const state = replica.state;
+  if (state.role === "unattached") return pollUnattached(replica, state.electionDeadlineMs);
+  if (state.role === "prospective") return pollProspective(replica, state);
+  if (state.role === "candidate") return pollCandidate(replica, state);
+  return false;
+}
+
+function pollUnattached(replica: Replica, electionDeadlineMs: number): boolean {
+  if (!replica.canStand || replica.shutdownDeadlineMs !== null) return false;
+  if (replica.isOnlyVoter) {
+    // The only voter needs no other votes, so a single node leads without waiting.
+    becomeCandidate(replica);
+    return true;
+  }
+  if (replica.nowMs < electionDeadlineMs) return false;
+  becomeProspective(replica);
+  return true;
+}
+
+function pollProspective(replica: Replica, state: ProspectiveState): boolean {
+  if (state.tally.isWon && replica.nowMs >= state.standsAtMs) {
+    becomeCandidate(replica);
+    return true;
+  }
+  if (state.tally.isLost || replica.nowMs >= state.electionDeadlineMs) {
+    // A majority refused or cannot be reached: this replica follows the known leader again, or waits.
+    if (replica.leaderId !== NO_NODE) {
+      becomeFollower(replica, replica.epoch, { id: replica.leaderId, endpoints: replica.leaderEndpoints });
+    } else {
+      // The other replicas may hear a little later that the leader of this epoch has resigned.
+      const isEnded = replica.endedEpoch === replica.epoch &&
+        replica.lostElections++ < MAX_ELECTIONS_WITHOUT_BACKOFF;
+      const waitMs = isEnded ? electionBackoffMs(replica) : replica.randomElectionTimeoutMs();
+      becomeUnattached(replica, replica.epoch, replica.nowMs + waitMs);
+    }
+    return true;
+  }
+  requestVotes(replica, state);
+  return false;
+}
+
+function pollCandidate(replica: Replica, state: CandidateState): boolean {
+  if (state.tally.isWon) {
+    becomeLeader(replica);
+    return true;
+  }
+  if (state.tally.isHopeless && !state.isLost) {
+    // KIP-595: a candidate backs off after a lost election, longer each time, so that candidates do not split the
+    // votes again.
+    state.isLost = true;
+    state.electionDeadlineMs = Math.min(state.electionDeadlineMs, replica.nowMs + electionBackoffMs(replica));
+    replica.lostElections++;
+  }
+  if (replica.nowMs >= state.electionDeadlineMs) {
+    becomeProspective(replica);
+    return true;
+  }
+  if (!state.isLost) requestVotes(replica, state);
+  return false;
+}
+
+/** A random back-off below a limit that doubles with each lost election (KIP-595). */
+function electionBackoffMs(replica: Replica): number {
+  const { retryBackoffMs, electionBackoffMaxMs, random } = replica.config;
+  const limitMs = Math.min(
+    electionBackoffMaxMs,
+    retryBackoffMs * 2 ** Math.min(replica.lostElections + 1, 16),
+  );
+  return 1 + random(Math.max(1, Math.floor(limitMs)));
+}
+
+/** Sends vote requests to all voters that have not answered and are not backing off. */
+function requestVotes(replica: Replica, state: ProspectiveState | CandidateState): void {
+  const end = replica.log.end;
+  for (const voter of state.tally.awaited) {
+    if (!replica.peers.isReady(voter.id, replica.nowMs)) continue;
+    replica.send(voter.id, voter.endpoints, {
+      type: "vote",
+      preVote: state.role === "prospective",
+      replicaKey: replica.localKey,
+      replicaEpoch: replica.epoch,
+      voterKey: keyOf(voter),
+      lastOffsetEpoch: end.epoch,
+      lastOffset: end.offset,
+    });
+  }
+}
+
+/** When {@link pollElection} must run next. */
+export function electionDeadlineMs(replica: Replica): number {
+  const state = replica.state;
+  if (state.role === "unattached") return replica.canStand ? state.electionDeadlineMs : Infinity;
+  if (state.role !== "prospective" && state.role !== "candidate") return Infinity;
+  let deadlineMs = state.electionDeadlineMs;
+  if (state.role === "candidate" && state.isLost) return deadlineMs;
+  if (state.role === "prospective" && state.tally.isWon) {
+    return Math.min(deadlineMs, Math.max(replica.nowMs, state.standsAtMs));
+  }
+  for (const voter of state.tally.awaited) {
+    deadlineMs = Math.min(deadlineMs, replica.peers.readyAtMs(voter.id));
+  }
+  return deadlineMs;
+}

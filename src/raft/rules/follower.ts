@@ -1,0 +1,343 @@
+/**
+ * The follower: finds the leader, fetches from it, truncates what diverges, and loads a snapshot when the leader's
+ * log no longer reaches back far enough (KIP-595, KIP-630). The same for voters and observers.
+ */
+
+import { NO_NODE, type NodeId, type Offset, offset } from "../../core/ids.ts";
+import { FENCED_LEADER_EPOCH, INVALID_VOTER_KEY, NONE, NOT_LEADER_OR_FOLLOWER } from "../error_codes.ts";
+import type {
+  BeginQuorumEpochRequest,
+  EndQuorumEpochRequest,
+  FetchedRecords,
+  FetchResponse,
+  FetchSnapshotResponse,
+  LeaderInfo,
+} from "../messages.ts";
+import type { Outstanding } from "../state/peers.ts";
+import type { Replica } from "../state/replica.ts";
+import type { FollowerState } from "../state/role_state.ts";
+import { becomeFollower, becomeProspective, becomeUnattached } from "./transitions.ts";
+import type { Endpoint, RaftConfig, Voter } from "../types.ts";
+import { pollUpkeep } from "./voter_upkeep.ts";
+import { sameReplica } from "../state/voters.ts";
+
+/**
+ * Takes over what a message says about the leader of this epoch or a newer one. Returns false when this replica's
+ * role has changed, so that the role that sent the request must not handle the rest of its response.
+ */
+export function observeLeader(replica: Replica, info: Omit<LeaderInfo, "errorCode">): boolean {
+  const leader = { id: info.leaderId, endpoints: info.leaderEndpoints };
+  const isNamed = info.leaderId >= 0 && info.leaderId !== replica.localKey.id;
+  if (info.leaderEpoch > replica.epoch) {
+    if (isNamed) becomeFollower(replica, info.leaderEpoch, leader);
+    else becomeUnattached(replica, info.leaderEpoch);
+    return false;
+  }
+  const isKnown = replica.leaderId !== NO_NODE || replica.endedEpoch === info.leaderEpoch;
+  if (!isNamed || isKnown || replica.state.role === "resigned") return true;
+  becomeFollower(replica, info.leaderEpoch, leader);
+  return false;
+}
+
+/** A new leader announces itself (KIP-595). */
+export function handleBeginQuorumEpoch(
+  replica: Replica,
+  token: number,
+  request: BeginQuorumEpochRequest,
+): void {
+  const answer = (errorCode: number) =>
+    replica.reply(token, { type: "beginQuorumEpoch", ...replica.leaderInfo(errorCode) });
+
+  if (request.voterKey.id >= 0 && !sameReplica(request.voterKey, replica.localKey)) {
+    return answer(INVALID_VOTER_KEY);
+  }
+  if (request.leaderEpoch < replica.epoch) return answer(FENCED_LEADER_EPOCH);
+  observeLeader(replica, request);
+  if (replica.state.role === "prospective" && replica.leaderId === request.leaderId) {
+    becomeFollower(replica, replica.epoch, { id: request.leaderId, endpoints: request.leaderEndpoints });
+  }
+  answer(NONE);
+}
+
+/**
+ * The leader resigns: the first replica in its list starts an election at once, the others a little later (KIP-595).
+ */
+export function handleEndQuorumEpoch(replica: Replica, token: number, request: EndQuorumEpochRequest): void {
+  const answer = (errorCode: number) =>
+    replica.reply(token, { type: "endQuorumEpoch", ...replica.leaderInfo(errorCode) });
+
+  if (request.leaderEpoch < replica.epoch) return answer(FENCED_LEADER_EPOCH);
+  const isFollowed = request.leaderEpoch > replica.epoch || replica.leaderId === NO_NODE ||
+    replica.leaderId === request.leaderId;
+  const role = replica.state.role;
+  if (!isFollowed || role === "leader" || role === "resigned" || role === "candidate") return answer(NONE);
+  replica.endedEpoch = request.leaderEpoch;
+  const delayMs = replica.canStand ? successionDelayMs(replica, request) : Infinity;
+  becomeUnattached(replica, request.leaderEpoch, replica.nowMs + delayMs);
+  answer(NONE);
+}
+
+function successionDelayMs(replica: Replica, request: EndQuorumEpochRequest): number {
+  const position = request.preferredCandidates.findIndex((key) => sameReplica(key, replica.localKey));
+  if (position === 0) return 0;
+  const { electionBackoffMaxMs, random } = replica.config;
+  const step = position < 0 ? request.preferredCandidates.length : position;
+  return Math.min(electionBackoffMaxMs, 50 * 2 ** Math.min(step, 10)) + random(50);
+}
+
+export function handleFetchResponse(replica: Replica, sent: Outstanding, response: FetchResponse): void {
+  const state = replica.state;
+  if (state.role !== "follower") {
+    // The peer does not know the leader either.
+    return replica.peers.backOff(sent.to, replica.nowMs);
+  }
+  if (response.errorCode !== NONE) return handleFetchError(replica, sent, response);
+  heardFromLeader(replica, state);
+  state.leaderHighWatermark = response.highWatermark;
+  if (response.snapshotId !== null) {
+    if (response.snapshotId.offset <= replica.highWatermark) {
+      return replica.peers.backOff(sent.to, replica.nowMs);
+    }
+    state.download = { snapshotId: response.snapshotId, position: 0 };
+    return;
+  }
+  if (response.divergingEpoch !== null) {
+    return replica.truncateTo(replica.log.truncationOffset(response.divergingEpoch));
+  }
+  const records = response.records;
+  if (records === null || records.endOffset === records.baseOffset) {
+    return followHighWatermark(replica, response.highWatermark);
+  }
+  if (!continues(replica, records)) return replica.peers.backOff(sent.to, replica.nowMs);
+  replica.pending = { kind: "append", source: "fetched", ...records, highWatermark: response.highWatermark };
+  replica.emit({
+    type: "appendFetched",
+    requestId: sent.requestId,
+    baseOffset: records.baseOffset,
+    endOffset: records.endOffset,
+  });
+}
+
+/** Whether the records continue this log, in epochs that the leader can have. */
+function continues(replica: Replica, records: FetchedRecords): boolean {
+  if (records.baseOffset !== replica.log.logEndOffset || records.endOffset < records.baseOffset) return false;
+  let epoch = replica.log.lastEpoch;
+  for (const start of records.epochStarts) {
+    if (start.epoch < epoch || start.epoch > replica.epoch) return false;
+    epoch = start.epoch;
+  }
+  return records.epochStarts[0]?.startOffset === records.baseOffset;
+}
+
+function handleFetchError(replica: Replica, sent: Outstanding, response: LeaderInfo): void {
+  if (response.errorCode === NOT_LEADER_OR_FOLLOWER && sent.to === replica.leaderId) {
+    // The leader has left this epoch itself: no need to wait for the fetch timeout.
+    return leaderIsGone(replica);
+  }
+  replica.peers.backOff(sent.to, replica.nowMs);
+}
+
+/** How long followers of a lost leader wait for each other to notice the loss, in milliseconds. */
+const LOSS_NOTICE_MS = 10;
+/** How much later each further follower starts its election, in milliseconds. */
+const ELECTION_STAGGER_MS = 40;
+
+/**
+ * The leader's process seems to be gone. A voter soon asks for pre-votes, and grants those of others meanwhile
+ * (KIP-996); if most voters still hear the leader, nothing changes. Voters start in the order of their ids, so that
+ * one wins before the next one starts. An observer asks other nodes for the new leader.
+ */
+export function doubtLeader(replica: Replica, state: FollowerState): void {
+  const { config, nowMs } = replica;
+  if (!replica.canStand) {
+    const waitMs = Math.min(
+      config.fetchTimeoutMs / 4,
+      ELECTION_STAGGER_MS * 2 ** Math.min(replica.lostLeaders++, 8),
+    );
+    becomeUnattached(replica, replica.epoch, Infinity);
+    replica.searchAtMs = nowMs + waitMs - config.random(Math.floor(waitMs / 2) + 1);
+    return;
+  }
+  const others = replica.voters.voters.map(({ id }) => id).filter((id) => id !== replica.leaderId);
+  const turn = others.filter((id) => id < replica.localKey.id).length;
+  const soonMs = nowMs + LOSS_NOTICE_MS + turn * ELECTION_STAGGER_MS + config.random(LOSS_NOTICE_MS);
+  state.hasFetched = false;
+  state.fetchDeadlineMs = Math.min(state.fetchDeadlineMs, soonMs);
+}
+
+/** Stops following and starts an election soon, after a random time so that candidates do not collide. */
+function leaderIsGone(replica: Replica): void {
+  replica.endedEpoch = replica.epoch;
+  const soonMs = replica.config.random(Math.max(1, Math.floor(replica.config.electionTimeoutMs / 4)));
+  becomeUnattached(replica, replica.epoch, replica.canStand ? replica.nowMs + soonMs : Infinity);
+}
+
+export function handleFetchSnapshotResponse(
+  replica: Replica,
+  sent: Outstanding,
+  response: FetchSnapshotResponse,
+): void {
+  const state = replica.state;
+  if (state.role !== "follower" || state.download === null) return;
+  if (response.errorCode !== NONE) {
+    // The leader has deleted the snapshot or no longer leads: start over with a fetch.
+    state.download = null;
+    return handleFetchError(replica, sent, response);
+  }
+  heardFromLeader(replica, state);
+  const download = state.download;
+  const isExpected = response.snapshotId.offset === download.snapshotId.offset &&
+    response.snapshotId.epoch === download.snapshotId.epoch && response.position === download.position;
+  if (!isExpected) return replica.peers.backOff(sent.to, replica.nowMs);
+  download.position += response.length;
+  if (download.position < response.size) {
+    if (response.length === 0) replica.peers.backOff(sent.to, replica.nowMs);
+    return;
+  }
+  state.download = null;
+  replica.pending = { kind: "install", snapshotId: download.snapshotId };
+  replica.emit({ type: "installSnapshot", snapshotId: download.snapshotId });
+}
+
+function heardFromLeader(replica: Replica, state: FollowerState): void {
+  replica.leaderHeardMs = replica.nowMs;
+  state.hasFetched = true;
+  replica.lostLeaders = 0;
+  state.fetchDeadlineMs = replica.fetchDeadlineMs();
+}
+
+/** Moves the high watermark to the leader's, as far as this log reaches. */
+export function followHighWatermark(replica: Replica, leaderHighWatermark: Offset): void {
+  replica.advanceHighWatermark(offset(Math.min(leaderHighWatermark, replica.log.logEndOffset)));
+}
+
+/**
+ * A leader that other nodes cannot reach either is lost after so many times the longest wait of a fetch without an
+ * answer.
+ */
+const SILENCE_FACTOR = 1.5;
+/** How long a replica waits after a failed pre-vote against such a leader until the next one, in milliseconds. */
+const PREVOTE_RETRY_MS = 100;
+
+/** The longest silence of a healthy leader or follower, short pauses of its process aside. */
+export function silenceMs({ fetchMaxWaitMs }: Pick<RaftConfig, "fetchMaxWaitMs">): number {
+  return fetchMaxWaitMs * SILENCE_FACTOR;
+}
+
+/**
+ * When a leader that most other nodes cannot reach counts as lost. It must also be silent on its own connection, so
+ * that a firewall that only blocks gossip does not remove a leader.
+ */
+function silentLeaderMs(replica: Replica): number {
+  if (!replica.unreachable.has(replica.leaderId)) return Infinity;
+  return Math.max(replica.leaderHeardMs + silenceMs(replica.config), replica.nextDoubtMs);
+}
+
+/** Fetches when it may, and asks for pre-votes when the leader is silent; true when the role has changed. */
+export function pollFollower(replica: Replica, state: FollowerState): boolean {
+  if (replica.nowMs >= state.fetchDeadlineMs) {
+    if (replica.canStand && replica.shutdownDeadlineMs === null) becomeProspective(replica);
+    else becomeUnattached(replica, replica.epoch);
+    return true;
+  }
+  if (replica.nowMs >= silentLeaderMs(replica)) {
+    replica.nextDoubtMs = replica.nowMs + PREVOTE_RETRY_MS;
+    doubtLeader(replica, state);
+    if (replica.state !== state) return true;
+  }
+  pollUpkeep(replica, state);
+  if (!replica.peers.isReady(replica.leaderId, replica.nowMs) || !isFlushed(replica)) return false;
+  if (state.download === null) {
+    sendFetch(replica, replica.leaderId, replica.leaderEndpoints, replica.config.fetchMaxWaitMs);
+  } else {
+    replica.send(replica.leaderId, replica.leaderEndpoints, {
+      type: "fetchSnapshot",
+      replicaKey: replica.localKey,
+      currentLeaderEpoch: replica.epoch,
+      snapshotId: state.download.snapshotId,
+      position: state.download.position,
+    });
+  }
+  return false;
+}
+
+/** A fetch offset promises that everything below it is durable here, so a follower fetches only after the flush. */
+function isFlushed(replica: Replica): boolean {
+  return replica.log.flushedOffset === replica.log.logEndOffset && replica.pending === null;
+}
+
+/**
+ * Asks a random voter or bootstrap server for the leader, preferring those that did not fail last time. Every
+ * response names the leader.
+ */
+export function pollLeaderSearch(replica: Replica): void {
+  if (!isFlushed(replica) || replica.nowMs < replica.searchAtMs) return;
+  const { peers, nowMs } = replica;
+  const targets = searchTargets(replica);
+  if (targets.some(({ id }) => heldUntilMs(replica, id) > nowMs)) return;
+  const ready = targets.filter(({ id }) => peers.isReady(id, nowMs));
+  const untried = ready.filter(({ id }) => !peers.hasFailed(id, nowMs));
+  const askable = untried.length > 0 ? untried : ready;
+  const target = askable[replica.config.random(Math.max(1, askable.length))];
+  if (target !== undefined) sendFetch(replica, target.id, target.endpoints, 0);
+}
+
+/**
+ * Until when the search waits for the node that was asked. An observer soon asks the next one. A voter waits longer,
+ * because it cannot send a vote request to a node that still owes it a response.
+ */
+function heldUntilMs({ peers, canStand }: Replica, id: NodeId): number {
+  return canStand ? peers.readyAtMs(id) : peers.heldUntilMs(id);
+}
+
+/** The nodes to ask for the leader next: none while one may still answer or is in back-off. */
+function searchTargets(
+  replica: Replica,
+): readonly { readonly id: NodeId; readonly endpoints: readonly Endpoint[] }[] {
+  const { canStand, nowMs, peers, unreachable } = replica;
+  const others = otherVoters(replica);
+  // A request to an unreachable voter would hold up the search until it times out.
+  const reachable = others.filter(({ id }) => !unreachable.has(id));
+  // With no other node left an observer asks unreachable ones too: it may not know yet that they are back.
+  const isHopeful = reachable.some(({ id }) => canStand || !peers.hasFailed(id, nowMs));
+  return [
+    ...(isHopeful ? reachable : others),
+    ...replica.serverIds.map((id) => ({ id, endpoints: [] })),
+  ];
+}
+
+function otherVoters({ voters, localKey }: Replica): readonly Voter[] {
+  return voters.voters.filter(({ id }) => id !== localKey.id);
+}
+
+function sendFetch(replica: Replica, to: NodeId, endpoints: readonly Endpoint[], maxWaitMs: number): void {
+  const end = replica.log.end;
+  replica.send(to, endpoints, {
+    type: "fetch",
+    replicaKey: replica.localKey,
+    currentLeaderEpoch: replica.epoch,
+    fetchOffset: end.offset,
+    lastFetchedEpoch: end.epoch,
+    highWatermark: replica.highWatermark,
+    maxWaitMs,
+  });
+}
+
+/** When {@link pollFollower} or {@link pollLeaderSearch} must run next. */
+export function followerDeadlineMs(replica: Replica): number {
+  const state = replica.state;
+  if (state.role === "follower") {
+    const doubtMs = Math.min(state.fetchDeadlineMs, silentLeaderMs(replica));
+    return isFlushed(replica) ? Math.min(doubtMs, replica.peers.readyAtMs(replica.leaderId)) : doubtMs;
+  }
+  if (state.role !== "unattached" || !isFlushed(replica)) return Infinity;
+  const { peers, searchAtMs, serverIds } = replica;
+  // When those that are asked now do not answer, an observer turns to all others.
+  const ids = [...otherVoters(replica).map(({ id }) => id), ...serverIds];
+  const firstReadyMs = Math.min(...ids.map((id) => peers.readyAtMs(id)));
+  return Math.max(
+    searchAtMs,
+    firstReadyMs,
+    ...searchTargets(replica).map(({ id }) => heldUntilMs(replica, id)),
+  );
+}

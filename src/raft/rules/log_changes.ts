@@ -1,0 +1,64 @@
+/** Changes to the log: raft asks its driver for them, and the driver reports the result. */
+
+import { assert } from "../../core/assert.ts";
+import { offset } from "../../core/ids.ts";
+import { NOT_LEADER_OR_FOLLOWER } from "../error_codes.ts";
+import type { EventOf } from "../events.ts";
+import { followHighWatermark } from "./follower.ts";
+import { reindexProgress } from "../state/progress.ts";
+import type { Replica } from "../state/replica.ts";
+import { becomeResigned } from "./transitions.ts";
+
+/** Asks for the append of a proposal if this replica leads the epoch that it was made for. */
+export function propose(replica: Replica, event: EventOf<"propose">): void {
+  assert(event.recordCount > 0, "a proposal has records");
+  if (replica.state.role !== "leader" || event.leaderEpoch !== replica.epoch) {
+    return replica.refuseProposal(event.token, NOT_LEADER_OR_FOLLOWER);
+  }
+  const baseOffset = replica.log.logEndOffset;
+  replica.pending = {
+    kind: "append",
+    source: "proposal",
+    endOffset: offset(baseOffset + event.recordCount),
+    epochStarts: [{ epoch: replica.epoch, startOffset: baseOffset }],
+    voterSets: [],
+    kraftVersions: [],
+    highWatermark: offset(-1),
+  };
+  replica.emit({ type: "appendProposal", token: event.token, baseOffset, leaderEpoch: replica.epoch });
+}
+
+/** Handles the driver's report about the last change to the log. */
+export function handleLogReport(
+  replica: Replica,
+  event: EventOf<"appended" | "appendFailed" | "snapshotInstalled" | "snapshotRefused">,
+): void {
+  const pending = replica.pending;
+  replica.pending = null;
+  if (event.type === "appended") {
+    assert(
+      pending?.kind === "append" && event.endOffset === pending.endOffset,
+      "the append is the one asked for",
+    );
+    replica.log.appended(pending.epochStarts, pending.endOffset);
+    replica.voters.append(pending.voterSets, pending.kraftVersions);
+    if (pending.voterSets.length > 0) {
+      if (replica.state.role === "leader") reindexProgress(replica, replica.state);
+      replica.emit({ type: "votersChanged", voters: replica.voters.voters });
+    }
+    if (pending.highWatermark >= 0) followHighWatermark(replica, pending.highWatermark);
+  } else if (event.type === "appendFailed") {
+    assert(pending?.kind === "append", "no append was asked for");
+    // A leader cannot commit without its own control records. A follower just fetches again.
+    if (pending.source === "control" && replica.state.role === "leader") becomeResigned(replica);
+    if (pending.source === "fetched") replica.peers.backOff(replica.leaderId, replica.nowMs);
+  } else {
+    assert(pending?.kind === "install", "no snapshot was to be installed");
+    if (event.type === "snapshotRefused") return replica.peers.backOff(replica.leaderId, replica.nowMs);
+    const { snapshotId } = pending;
+    replica.log.installSnapshot(snapshotId);
+    replica.voters.installSnapshot(event.voters, event.kraftVersion);
+    replica.emit({ type: "votersChanged", voters: replica.voters.voters });
+    replica.advanceHighWatermark(snapshotId.offset);
+  }
+}

@@ -1,0 +1,266 @@
+/**
+ * Changes the voter set, one voter at a time (KIP-853, Raft thesis section 4.1). A new set is in force as soon as it
+ * is in the log. The next change waits until it is committed, and the first change of an epoch until the leader has
+ * committed a record of that epoch. Otherwise two majorities without a common voter could form.
+ */
+
+import { present } from "../../core/assert.ts";
+import { ZERO_UUID } from "../../core/bytes/uuid.ts";
+import {
+  DUPLICATE_VOTER,
+  FENCED_LEADER_EPOCH,
+  INVALID_REQUEST,
+  INVALID_UPDATE_VERSION,
+  NONE,
+  NOT_LEADER_OR_FOLLOWER,
+  REQUEST_TIMED_OUT,
+  UNKNOWN_LEADER_EPOCH,
+  UNSUPPORTED_VERSION,
+  VOTER_NOT_FOUND,
+} from "../error_codes.ts";
+import type {
+  AddVoterRequest,
+  RemoveVoterRequest,
+  UpdateVoterRequest,
+  UpgradeKRaftVersionRequest,
+} from "../messages.ts";
+import { type Progress, progressOf } from "../state/progress.ts";
+import type { Replica } from "../state/replica.ts";
+import type { LeaderState, VoterChange } from "../state/role_state.ts";
+import { appendControl, becomeResigned } from "./transitions.ts";
+import type { ReplicaKey, Voter } from "../types.ts";
+import { changedEntry, isSameEntry } from "./voter_upkeep.ts";
+import { keyText, sameReplica } from "../state/voters.ts";
+
+type ChangeRequest = AddVoterRequest | RemoveVoterRequest | UpdateVoterRequest | UpgradeKRaftVersionRequest;
+type Refusal = readonly [errorCode: number, message: string];
+
+/** Starts the change, or refuses it with an error. */
+export function handleChangeVoter(replica: Replica, token: number, request: ChangeRequest): void {
+  const leader = replica.state;
+  const refuse = ([errorCode, errorMessage]: Refusal) =>
+    replica.reply(token, { type: request.type, ...replica.leaderInfo(errorCode), errorMessage });
+
+  if (leader.role !== "leader") return refuse([NOT_LEADER_OR_FOLLOWER, "This replica is not the leader."]);
+  const refusal = membershipRefusal(replica, leader, request);
+  if (refusal !== null) return refuse(refusal);
+  if (request.type === "updateVoter" && isUnchanged(replica, request.voter)) {
+    return replica.reply(token, { type: "updateVoter", ...replica.leaderInfo(NONE), errorMessage: null });
+  }
+  leader.change = {
+    kind: request.type,
+    token,
+    voter: voterOf(replica, request),
+    ackWhenCommitted: request.type !== "addVoter" || request.ackWhenCommitted,
+    deadlineMs: replica.nowMs +
+      (request.type === "updateVoter" ? replica.config.requestTimeoutMs : Math.max(0, request.timeoutMs)),
+    offset: null,
+  };
+}
+
+function voterOf(replica: Replica, request: ChangeRequest): Voter | null {
+  if (request.type === "upgradeKRaftVersion") return null;
+  if (request.type === "addVoter") return request.voter;
+  const key = request.type === "removeVoter" ? request.voterKey : request.voter;
+  const entry = present(replica.voters.voter(key.id), "the voter to change");
+  // The voter sent this while the set was static and does not know that the set now has its directory id.
+  return request.type === "removeVoter" ? entry : { ...request.voter, directoryId: entry.directoryId };
+}
+
+function membershipRefusal(replica: Replica, leader: LeaderState, request: ChangeRequest): Refusal | null {
+  if (request.type === "updateVoter" && request.currentLeaderEpoch !== replica.epoch) {
+    const isOld = request.currentLeaderEpoch < replica.epoch;
+    return [isOld ? FENCED_LEADER_EPOCH : UNKNOWN_LEADER_EPOCH, `The leader's epoch is ${replica.epoch}.`];
+  }
+  const kraftVersion = replica.voters.kraftVersion.version;
+  if (kraftVersion < 1 && (request.type === "addVoter" || request.type === "removeVoter")) {
+    return [UNSUPPORTED_VERSION, `Voter changes require kraft.version 1, but it is ${kraftVersion}.`];
+  }
+  if (!leader.isReady) return [REQUEST_TIMED_OUT, "The leader has not yet committed a record of its epoch."];
+  if (leader.change !== null || replica.voters.latest.offset >= replica.highWatermark) {
+    return [REQUEST_TIMED_OUT, "Another voter change is in progress."];
+  }
+  if (request.type === "addVoter") return addRefusal(replica, request.voter);
+  if (request.type === "upgradeKRaftVersion") return upgradeRefusal(replica, leader, request.kraftVersion);
+  const key = request.type === "removeVoter" ? request.voterKey : request.voter;
+  if (!replica.voters.includes(key)) return [VOTER_NOT_FOUND, `${keyText(key)} is not a voter.`];
+  if (request.type === "removeVoter") return removeRefusal(replica, leader, request.voterKey);
+  return versionRefusal(request.voter, kraftVersion);
+}
+
+function addRefusal(replica: Replica, voter: Voter): Refusal | null {
+  const entry = replica.voters.voter(voter.id);
+  if (entry !== undefined) {
+    return [DUPLICATE_VOTER, `Node ${voter.id} is already a voter as ${keyText(entry)}.`];
+  }
+  if (voter.endpoints.length === 0) return [INVALID_REQUEST, `Voter ${voter.id} has no endpoint.`];
+  return versionRefusal(voter, replica.voters.kraftVersion.version);
+}
+
+/**
+ * A node that lost its disk asks to remove its old entry (KIP-1186). If the old entry still fetches, two nodes have
+ * the same id, and they must not remove each other in turns.
+ */
+function removeRefusal(replica: Replica, leader: LeaderState, key: ReplicaKey): Refusal | null {
+  if (replica.voters.voters.length === 1) return [INVALID_REQUEST, "The last voter cannot be removed."];
+  const isHeard = ({ lastFetchMs }: Progress) =>
+    lastFetchMs >= 0 && replica.nowMs - lastFetchMs < replica.config.fetchTimeoutMs;
+  const ofNode = [...leader.replicas.values()].filter((progress) =>
+    progress.key.id === key.id && isHeard(progress)
+  );
+  const isLocal = key.id === replica.localKey.id;
+  const isAlive = isLocal || ofNode.some((progress) => sameReplica(progress.reportedKey, key));
+  const hasRival = ofNode.some((progress) =>
+    !sameReplica(progress.reportedKey, isLocal ? replica.localKey : key)
+  );
+  return isAlive && hasRival ? [INVALID_REQUEST, `Two live nodes have the id ${key.id}.`] : null;
+}
+
+/** From version 1 on the set has directory ids, so every voter must have sent its own with a fetch. */
+function upgradeRefusal(replica: Replica, leader: LeaderState, to: number): Refusal | null {
+  const from = replica.voters.kraftVersion.version;
+  if (from !== 0 || to !== 1) {
+    return [
+      INVALID_UPDATE_VERSION,
+      `Cannot change kraft.version from ${from} to ${to}; only 0 to 1 is supported.`,
+    ];
+  }
+  for (const voter of votersWithDirectories(replica, leader)) {
+    if (voter.directoryId === ZERO_UUID) {
+      return [REQUEST_TIMED_OUT, `Voter ${voter.id} has not contacted the leader yet.`];
+    }
+    const refusal = versionRefusal(voter, to);
+    if (refusal !== null) return refusal;
+  }
+  return null;
+}
+
+/**
+ * Writes the directory ids of a fixed list of voters into the log before it commits anything else. A voter without
+ * one could come back with an empty disk and vote as if it had everything. Voters that have not fetched yet follow
+ * later and do not count for commits until then. True when this is done or not needed.
+ */
+export function pollNames(replica: Replica, leader: LeaderState): boolean {
+  const { log, voters, config } = replica;
+  if (config.namesVoters !== true) return true;
+  // In a new cluster each leader has written one record only, its LeaderChange.
+  const isNew = log.logStartOffset === 0 && log.logEndOffset === log.epochStarts.length;
+  if (voters.kraftVersion.version > 0 || voters.voters.length === 1 || !isNew) {
+    return voters.latest.offset < replica.highWatermark;
+  }
+  if (replica.pending === null) appendNames(replica, leader);
+  return false;
+}
+
+/** Begins kraft.version 1, in which the voter set is in the log with its directory ids. */
+function appendNames(replica: Replica, leader: LeaderState): void {
+  const voters = votersWithDirectories(replica, leader);
+  appendControl(replica, [{ type: "kraftVersion", kraftVersion: 1 }, { type: "voters", voters }]);
+}
+
+/** Updates an entry of the voter set: this leader's own, or that of a voter whose directory id has become known. */
+export function pollEntries(replica: Replica, leader: LeaderState): void {
+  const { voters } = replica;
+  if (leader.change !== null || !leader.isReady || voters.latest.offset >= replica.highWatermark) return;
+  const hasNewName = ({ id, directoryId }: Voter) =>
+    directoryId !== ZERO_UUID && voters.voter(id)?.directoryId === ZERO_UUID;
+  const voter = changedEntry(replica) ??
+    (voters.kraftVersion.version < 1 ? undefined : votersWithDirectories(replica, leader).find(hasNewName));
+  if (voter === undefined) return;
+  leader.change = {
+    kind: "updateVoter",
+    token: null,
+    voter,
+    ackWhenCommitted: true,
+    deadlineMs: Infinity,
+    offset: null,
+  };
+}
+
+function votersWithDirectories(replica: Replica, leader: LeaderState): Voter[] {
+  return replica.voters.voters.map((voter) => {
+    const isLocal = sameReplica(voter, replica.localKey);
+    const { directoryId } = isLocal ? replica.localKey : progressOf(replica, leader, voter).reportedKey;
+    return { ...voter, directoryId };
+  });
+}
+
+function versionRefusal(voter: Voter, kraftVersion: number): Refusal | null {
+  if (voter.minKRaftVersion <= kraftVersion && kraftVersion <= voter.maxKRaftVersion) return null;
+  return [
+    INVALID_UPDATE_VERSION,
+    `Voter ${voter.id} supports kraft.version ${voter.minKRaftVersion} to ${voter.maxKRaftVersion}, not ${kraftVersion}.`,
+  ];
+}
+
+function isUnchanged(replica: Replica, voter: Voter): boolean {
+  const entry = replica.voters.voter(voter.id);
+  return entry !== undefined && isSameEntry(entry, voter);
+}
+
+/** Continues the change; true when this leader had to resign. */
+export function pollVoterChange(replica: Replica, leader: LeaderState): boolean {
+  if (leader.change !== null) progressChange(replica, leader, leader.change);
+  if (replica.isVoter || replica.highWatermark <= replica.voters.latest.offset) return false;
+  // KIP-853: a leader that is removed from the set leads until the change is committed.
+  becomeResigned(replica);
+  return true;
+}
+
+function progressChange(replica: Replica, leader: LeaderState, change: VoterChange): void {
+  const isLate = replica.nowMs >= change.deadlineMs;
+  if (change.offset === null) {
+    if (isLate) {
+      finish(replica, leader, [REQUEST_TIMED_OUT, "The new voter has not caught up with the leader."]);
+    } else if (replica.pending === null && isCaughtUp(replica, leader, change)) {
+      appendChange(replica, leader, change);
+    }
+    return;
+  }
+  if (replica.highWatermark > change.offset) finish(replica, leader, [NONE, ""]);
+  else if (!change.ackWhenCommitted) answer(replica, change, [NONE, ""]);
+  else if (isLate) answer(replica, change, [REQUEST_TIMED_OUT, "The voter change is not committed yet."]);
+}
+
+/** A new voter joins the set only after it has caught up, so that it does not hold up commits. */
+function isCaughtUp(replica: Replica, leader: LeaderState, change: VoterChange): boolean {
+  if (change.kind !== "addVoter" || change.voter === null) return true;
+  const progress = leader.replicas.get(keyText(change.voter));
+  if (progress === undefined || progress.lastCaughtUpMs < 0) return false;
+  return progress.lastCaughtUpMs >= replica.nowMs - replica.config.fetchTimeoutMs;
+}
+
+function appendChange(replica: Replica, leader: LeaderState, change: VoterChange): void {
+  const { voter } = change;
+  change.offset = replica.log.logEndOffset;
+  if (voter === null) return appendNames(replica, leader);
+  if (replica.voters.kraftVersion.version < 1) {
+    // kraft.version 0 has no VotersRecord: new endpoints last as long as this leader.
+    replica.voters.replaceInMemory(voter);
+    replica.emit({ type: "votersChanged", voters: replica.voters.voters });
+    return finish(replica, leader, [NONE, ""]);
+  }
+  const others = replica.voters.voters.filter(({ id }) => id !== voter.id);
+  const voters = change.kind === "removeVoter" ? others : [...others, voter];
+  appendControl(replica, [{ type: "voters", voters: voters.sort((left, right) => left.id - right.id) }]);
+}
+
+function finish(replica: Replica, leader: LeaderState, outcome: Refusal): void {
+  const change = leader.change;
+  leader.change = null;
+  if (change !== null) answer(replica, change, outcome);
+}
+
+function answer(replica: Replica, change: VoterChange, [errorCode, message]: Refusal): void {
+  if (change.token === null) return;
+  const errorMessage = errorCode === NONE ? null : message;
+  replica.reply(change.token, { type: change.kind, ...replica.leaderInfo(errorCode), errorMessage });
+  change.token = null;
+}
+
+/** When {@link pollVoterChange} must run next. */
+export function changeDeadlineMs(leader: LeaderState): number {
+  const change = leader.change;
+  if (change === null || (change.offset !== null && change.token === null)) return Infinity;
+  return change.deadlineMs;
+}

@@ -1,0 +1,79 @@
+/**
+ * Keeps this replica's entry in the voter set up to date (KIP-853, KIP-1186): changed endpoints and versions and,
+ * with `autoJoin`, joining the set, also in place of the same node with a lost disk.
+ */
+
+import type { RaftRequest } from "../messages.ts";
+import type { Replica } from "../state/replica.ts";
+import type { FollowerState } from "../state/role_state.ts";
+import { SUPPORTED_KRAFT_VERSIONS, type Voter } from "../types.ts";
+import { isNamedBy, keyOf, keyText, sameReplica } from "../state/voters.ts";
+
+/** This replica as its entry in the voter set should say. */
+function localVoter(replica: Replica): Voter {
+  return { ...replica.localKey, endpoints: replica.config.localEndpoints, ...SUPPORTED_KRAFT_VERSIONS };
+}
+
+/** Whether two entries of a voter set are equal. */
+export function isSameEntry(left: Voter, right: Voter): boolean {
+  return keyText(left) === keyText(right) && left.minKRaftVersion === right.minKRaftVersion &&
+    left.maxKRaftVersion === right.maxKRaftVersion && left.endpoints.length === right.endpoints.length &&
+    left.endpoints.every(({ name, host, port }, index) => {
+      const other = right.endpoints[index]!;
+      return other.name === name && other.host === host && other.port === port;
+    });
+}
+
+/** This voter's entry with its new endpoints or versions; undefined when it has none, or is no voter. */
+export function changedEntry(replica: Replica): Voter | undefined {
+  const { config, localKey, voters } = replica;
+  const entry = voters.voter(localKey.id);
+  if (config.localEndpoints.length === 0 || entry === undefined || !sameReplica(entry, localKey)) return;
+  // A voter that an administrator removed does not join again by itself (KAFKA-19850).
+  const isCommitted = voters.latest.offset < replica.highWatermark;
+  if (isCommitted && isNamedBy(entry, localKey)) replica.hasJoined = true;
+  // The directory id of a static voter stays unknown.
+  const changed = { ...localVoter(replica), directoryId: entry.directoryId };
+  return isSameEntry(entry, changed) ? undefined : changed;
+}
+
+/** The request that a follower must send about its own entry; null: none. */
+function upkeepRequest(replica: Replica, state: FollowerState): RaftRequest | null {
+  const { config, localKey } = replica;
+  if (!config.canBeVoter || config.localEndpoints.length === 0) return null;
+  const entry = replica.voters.voter(localKey.id);
+  if (entry !== undefined && sameReplica(entry, localKey)) {
+    const voter = changedEntry(replica);
+    return voter === undefined ? null : { type: "updateVoter", currentLeaderEpoch: replica.epoch, voter };
+  }
+  const isCaughtUp = state.leaderHighWatermark >= 0 && replica.log.logEndOffset >= state.leaderHighWatermark;
+  if (
+    config.autoJoin !== true || replica.hasJoined || !isCaughtUp || replica.voters.kraftVersion.version < 1
+  ) return null;
+  const timeoutMs = config.requestTimeoutMs;
+  if (entry !== undefined) return { type: "removeVoter", voterKey: keyOf(entry), timeoutMs };
+  if (config.mayJoin?.(replica.voters.voters) === false) return null;
+  return { type: "addVoter", voter: localVoter(replica), timeoutMs, ackWhenCommitted: false };
+}
+
+/**
+ * Sends the request a few times in each fetch timeout, because the leader refuses it while another voter joins. The
+ * response does not matter: the voter set in the fetched records shows whether to ask again.
+ */
+export function pollUpkeep(replica: Replica, state: FollowerState): void {
+  if (!state.hasFetched || replica.nowMs < state.upkeepAtMs) return;
+  const request = upkeepRequest(replica, state);
+  const { config: { autoJoin, canBeVoter, fetchTimeoutMs }, localKey, voters } = replica;
+  // Until all controllers vote, a new cluster survives fewer failures than it could.
+  const wantsVote = autoJoin === true && canBeVoter && voters.voter(localKey.id) === undefined;
+  state.upkeepAtMs = replica.nowMs + fetchTimeoutMs / (wantsVote ? 20 : 4);
+  if (request === null) return;
+  const requestId = replica.peers.newRequestId();
+  replica.emit({
+    type: "send",
+    requestId,
+    to: replica.leaderId,
+    endpoints: replica.leaderEndpoints,
+    request,
+  });
+}

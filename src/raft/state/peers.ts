@@ -1,0 +1,129 @@
+/** Requests in flight: at most one for each peer, with timeouts, and back-off after failures. */
+
+import type { NodeId } from "../../core/ids.ts";
+import type { RaftRequest } from "../messages.ts";
+import type { RaftConfig } from "../types.ts";
+
+/** A request without a response yet. */
+export interface Outstanding {
+  readonly requestId: number;
+  readonly to: NodeId;
+  readonly request: RaftRequest;
+  readonly deadlineMs: number;
+}
+
+interface Peer {
+  failures: number;
+  retryAtMs: number;
+  outstanding: Outstanding | null;
+}
+
+export class Peers {
+  readonly #config: RaftConfig;
+  readonly #peers = new Map<NodeId, Peer>();
+  #nextRequestId = 1;
+
+  constructor(config: RaftConfig) {
+    this.#config = config;
+  }
+
+  /** Whether `id` has no request in flight and no back-off. */
+  isReady(id: NodeId, nowMs: number): boolean {
+    const peer = this.#peers.get(id);
+    return peer === undefined || (peer.outstanding === null && peer.retryAtMs <= nowMs);
+  }
+
+  /** When the next request can go to `id` if it does not respond. */
+  readyAtMs(id: NodeId): number {
+    const peer = this.#peers.get(id);
+    if (peer === undefined) return 0;
+    return peer.outstanding === null ? peer.retryAtMs : peer.outstanding.deadlineMs;
+  }
+
+  /** Whether the last request to `id` failed, or a search no longer waits for its response. */
+  hasFailed(id: NodeId, nowMs: number): boolean {
+    const peer = this.#peers.get(id);
+    if (peer === undefined) return false;
+    return peer.failures > 0 || (peer.outstanding !== null && this.heldUntilMs(id) <= nowMs);
+  }
+
+  /** Until when a search waits for `id`. Short, because its process may hang. */
+  heldUntilMs(id: NodeId): number {
+    const outstanding = this.#peers.get(id)?.outstanding ?? null;
+    if (outstanding === null) return this.readyAtMs(id);
+    const { requestTimeoutMs, fetchTimeoutMs } = this.#config;
+    return outstanding.deadlineMs - requestTimeoutMs + Math.min(requestTimeoutMs, fetchTimeoutMs / 8);
+  }
+
+  newRequestId(): number {
+    return this.#nextRequestId++;
+  }
+
+  /** Numbers a request that is being sent. */
+  sent(to: NodeId, request: RaftRequest, nowMs: number): number {
+    const requestId = this.newRequestId();
+    const deadlineMs = nowMs + this.#config.requestTimeoutMs;
+    this.#peer(to).outstanding = { requestId, to, request, deadlineMs };
+    return requestId;
+  }
+
+  /** Removes and returns the request that got a response; null when it no longer matters. */
+  answered(requestId: number): Outstanding | null {
+    const peer = this.#holding(requestId);
+    if (peer === null) return null;
+    const outstanding = peer.outstanding;
+    peer.outstanding = null;
+    peer.failures = 0;
+    peer.retryAtMs = 0;
+    return outstanding;
+  }
+
+  /** Removes and returns a failed request, and starts the back-off of its peer. */
+  failed(requestId: number, nowMs: number): Outstanding | null {
+    const peer = this.#holding(requestId);
+    if (peer === null) return null;
+    const outstanding = peer.outstanding;
+    peer.outstanding = null;
+    this.#backOff(peer, nowMs);
+    return outstanding;
+  }
+
+  /** Starts a back-off for `id` because its response did not help. */
+  backOff(id: NodeId, nowMs: number): void {
+    this.#backOff(this.#peer(id), nowMs);
+  }
+
+  /** Drops requests that have timed out. */
+  expire(nowMs: number): void {
+    for (const peer of this.#peers.values()) {
+      if (peer.outstanding !== null && peer.outstanding.deadlineMs <= nowMs) peer.outstanding = null;
+    }
+  }
+
+  /** Forgets all requests, because the role or the epoch has changed. */
+  forgetAll(): void {
+    this.#peers.clear();
+  }
+
+  #peer(id: NodeId): Peer {
+    let peer = this.#peers.get(id);
+    if (peer === undefined) this.#peers.set(id, peer = { failures: 0, retryAtMs: 0, outstanding: null });
+    return peer;
+  }
+
+  #holding(requestId: number): Peer | null {
+    for (const peer of this.#peers.values()) {
+      if (peer.outstanding?.requestId === requestId) return peer;
+    }
+    return null;
+  }
+
+  /** The back-off doubles with each failure in a row, up to a quarter of the fetch timeout, less a random part. */
+  #backOff(peer: Peer, nowMs: number): void {
+    const { retryBackoffMs, fetchTimeoutMs, random } = this.#config;
+    const mostMs = Math.max(retryBackoffMs, fetchTimeoutMs / 4);
+    const waitMs = Math.min(mostMs, retryBackoffMs * 2 ** Math.min(peer.failures, 16));
+    peer.failures++;
+    peer.retryAtMs = nowMs + waitMs - random(Math.floor(waitMs / 2) + 1);
+  }
+}

@@ -1,0 +1,108 @@
+/** The progress of each replica as the leader knows it, voters and observers. */
+
+import { type Offset, offset } from "../../core/ids.ts";
+import type { Replica } from "./replica.ts";
+import type { LeaderState } from "./role_state.ts";
+import type { QuorumDescription, ReplicaKey, ReplicaProgress, Voter, VotersAt } from "../types.ts";
+import { keyOf, keyText, sameReplica } from "./voters.ts";
+
+export interface Progress {
+  /** The voter's key if it is one: a static voter set does not know directories. */
+  key: ReplicaKey;
+  /** The replica's key as it sends it. */
+  reportedKey: ReplicaKey;
+  /** -1 when unknown. */
+  logEndOffset: Offset;
+  /** The replica's own high watermark at its last fetch (KIP-1166); -1 when it did not say. */
+  highWatermark: Offset;
+  /** -1: has not fetched in this epoch. */
+  lastFetchMs: number;
+  lastCaughtUpMs: number;
+  /** The leader's log end at the replica's last fetch. */
+  logEndAtLastFetch: Offset;
+}
+
+/** The key of a replica in the map. A voter without a known directory id is identified by its node id alone. */
+function canonicalKey(replica: Replica, key: ReplicaKey): ReplicaKey {
+  return keyOf(replica.voters.voters.find((voter) => sameReplica(voter, key)) ?? key);
+}
+
+/** The progress of a replica; creates it when it is missing. */
+export function progressOf(replica: Replica, leader: LeaderState, reportedKey: ReplicaKey): Progress {
+  const key = canonicalKey(replica, reportedKey);
+  const text = keyText(key);
+  let progress = leader.replicas.get(text);
+  if (progress === undefined) {
+    const unknown = offset(-1);
+    const times = { lastFetchMs: -1, lastCaughtUpMs: -1 };
+    progress = {
+      key,
+      reportedKey,
+      logEndOffset: unknown,
+      highWatermark: unknown,
+      ...times,
+      logEndAtLastFetch: unknown,
+    };
+    leader.replicas.set(text, progress);
+  }
+  return progress;
+}
+
+/** The current voter set with the progress of its members. */
+export interface VoterProgress {
+  readonly set: VotersAt;
+  /** Every voter but the leader itself. */
+  readonly others: readonly { readonly voter: Voter; readonly progress: Progress }[];
+  /** Whether the leader is a voter itself; a leader that is being removed is not. */
+  readonly isVoting: boolean;
+}
+
+/** Cached until the voter set changes, because every event needs it. */
+export function voterProgress(replica: Replica, leader: LeaderState): VoterProgress {
+  const set = replica.voters.latest;
+  if (leader.voters?.set === set) return leader.voters;
+  const others = set.voters
+    .filter((voter) => !sameReplica(voter, replica.localKey))
+    .map((voter) => ({ voter, progress: progressOf(replica, leader, voter) }));
+  leader.voters = { set, others, isVoting: others.length < set.voters.length };
+  return leader.voters;
+}
+
+/**
+ * Moves the progress of each replica to its key in a new voter set, which may have directory ids that the old one did
+ * not have.
+ */
+export function reindexProgress(replica: Replica, leader: LeaderState): void {
+  const all = [...leader.replicas.values()];
+  leader.voters = null;
+  leader.replicas.clear();
+  for (const progress of all) {
+    progress.key = canonicalKey(replica, progress.reportedKey);
+    leader.replicas.set(keyText(progress.key), progress);
+  }
+}
+
+export function describeQuorum(replica: Replica): QuorumDescription {
+  const leader = replica.state;
+  const base = {
+    leaderId: replica.leaderId,
+    leaderEpoch: replica.epoch,
+    highWatermark: replica.highWatermark,
+  };
+  if (leader.role !== "leader") return { ...base, voters: [], observers: [] };
+  const voters = replica.voters.voters.map((voter): ReplicaProgress => {
+    if (!sameReplica(voter, replica.localKey)) return describeProgress(progressOf(replica, leader, voter));
+    const { highWatermark, log: { logEndOffset }, nowMs } = replica;
+    return { ...replica.localKey, logEndOffset, highWatermark, lastFetchMs: -1, lastCaughtUpMs: nowMs };
+  });
+  const texts = new Set(voters.map((voter) => keyText(voter)));
+  const observers = [...leader.replicas]
+    .filter(([text]) => !texts.has(text))
+    .map(([, progress]) => describeProgress(progress));
+  return { ...base, voters, observers };
+}
+
+function describeProgress(progress: Progress): ReplicaProgress {
+  const { key, logEndOffset, highWatermark, lastFetchMs, lastCaughtUpMs } = progress;
+  return { ...key, logEndOffset, highWatermark, lastFetchMs, lastCaughtUpMs };
+}

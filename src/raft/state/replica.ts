@@ -1,0 +1,219 @@
+/**
+ * The state of one replica and the effects of the step that is running. The rules live beside it: transitions.ts,
+ * election.ts, follower.ts, leader.ts, membership.ts. Nothing outside this folder sees it.
+ */
+
+import { assert } from "../../core/assert.ts";
+import { type LeaderEpoch, NO_EPOCH, NO_NODE, type NodeId, type Offset, offset } from "../../core/ids.ts";
+import type { Effect } from "../effects.ts";
+import { NONE } from "../error_codes.ts";
+import { LogState } from "./log_state.ts";
+import type { LeaderInfo, RaftReply, RaftRequest } from "../messages.ts";
+import { Peers } from "./peers.ts";
+import type { PendingWork, RoleState } from "./role_state.ts";
+import type { Endpoint, LogSummary, QuorumState, RaftConfig, ReplicaKey } from "../types.ts";
+import { keyText, VoterHistory } from "./voters.ts";
+
+export class Replica {
+  readonly config: RaftConfig;
+  readonly log: LogState;
+  readonly voters: VoterHistory;
+  readonly peers: Peers;
+
+  epoch: LeaderEpoch;
+  votedKey: ReplicaKey | null;
+  leaderId: NodeId;
+  leaderEndpoints: readonly Endpoint[] = [];
+  state: RoleState = { role: "unattached", electionDeadlineMs: Infinity };
+  highWatermark: Offset;
+  pending: PendingWork | null = null;
+  /** When a running shutdown must be over; null: none is running. */
+  shutdownDeadlineMs: number | null = null;
+  isClosed = false;
+  /** Whether it has been a voter since its start. */
+  hasJoined = false;
+  /** Elections in a row that this replica has lost. */
+  lostElections = 0;
+  /** The newest epoch whose leader has resigned: a node that still names this leader is behind. */
+  endedEpoch: LeaderEpoch = NO_EPOCH;
+  /** How many leaders in a row were gone before they answered. */
+  lostLeaders = 0;
+  /** When to start asking other nodes for the leader: they need a moment to find it themselves. */
+  searchAtMs = 0;
+
+  /** Nodes besides the voters that may know the leader. */
+  serverIds: readonly NodeId[];
+  /** Nodes that most of the others cannot reach. */
+  unreachable: ReadonlySet<NodeId> = new Set();
+  /** When the leader of {@link heardEpoch} was last heard, or became known. */
+  leaderHeardMs = 0;
+  heardEpoch: LeaderEpoch = NO_EPOCH;
+  /** When this process last resumed after a pause. */
+  resumedMs = -Infinity;
+  /** No pre-vote against a silent and unreachable leader before this time. */
+  nextDoubtMs = 0;
+
+  nowMs = 0;
+  effects: Effect[] = [];
+  /** Where the log ended when this replica was started. */
+  readonly #firstEndOffset: Offset;
+  #persisted: string;
+  #persistedVote: string;
+  #announced = "";
+
+  constructor(config: RaftConfig, saved: QuorumState, log: LogSummary) {
+    this.config = config;
+    this.log = new LogState(log);
+    this.#firstEndOffset = this.log.logEndOffset;
+    this.voters = new VoterHistory(
+      [{ offset: offset(-1), voters: config.bootstrapVoters }, ...log.voterSets],
+      [{ offset: offset(-1), version: config.bootstrapKRaftVersion }, ...log.kraftVersions],
+    );
+    this.peers = new Peers(config);
+    this.serverIds = config.bootstrapServerIds;
+    this.epoch = saved.leaderEpoch;
+    this.votedKey = saved.votedKey;
+    this.leaderId = saved.leaderId;
+    this.highWatermark = log.latestSnapshot?.offset ?? log.logStartOffset;
+    this.#persisted = quorumStateText(saved);
+    this.#persistedVote = voteText(saved);
+  }
+
+  get localKey(): ReplicaKey {
+    return this.config.localKey;
+  }
+
+  /** Whether this replica is a voter. With another disk than the voter set names it is an observer (KIP-853). */
+  get isVoter(): boolean {
+    return this.config.canBeVoter && this.voters.includes(this.localKey);
+  }
+
+  /**
+   * Whether this replica can be a candidate. It still can for a while after its removal as a voter. It cannot while
+   * its log lacks committed records.
+   */
+  get canStand(): boolean {
+    return this.config.canBeVoter && this.log.lostEnd === null && this.voters.mayNeed(this.localKey);
+  }
+
+  get isOnlyVoter(): boolean {
+    return this.isVoter && this.voters.voters.length === 1;
+  }
+
+  emit(effect: Effect): void {
+    this.effects.push(effect);
+  }
+
+  /**
+   * Emits a write of `quorum-state` before all later effects (Raft section 5.1: a server answers only after its term
+   * and vote are on stable storage). Of several writes in a row only the last one is kept, so a single node syncs
+   * once when it starts.
+   */
+  persist(): void {
+    const state = { leaderId: this.leaderId, leaderEpoch: this.epoch, votedKey: this.votedKey };
+    const text = quorumStateText(state);
+    if (text === this.#persisted) return;
+    // The loss of a leader need not be durable: after a restart this replica would follow it, notice the loss, and
+    // continue.
+    if (state.leaderId === NO_NODE && voteText(state) === this.#persistedVote) return;
+    this.#persisted = text;
+    this.#persistedVote = voteText(state);
+    let first = this.effects.length;
+    while (first > 0 && isPrivate(this.effects[first - 1]!)) first--;
+    const replaced = this.effects.splice(first);
+    // The driver has not heard of that leader.
+    if (replaced.some(({ type }) => type === "leaderChanged")) this.#announced = "";
+    this.emit({ type: "persist", state });
+  }
+
+  /** Tells the driver about a new leader. */
+  announceLeader(): void {
+    const text = `${this.leaderId}@${this.epoch}`;
+    if (text === this.#announced) return;
+    this.#announced = text;
+    this.emit({
+      type: "leaderChanged",
+      leaderId: this.leaderId,
+      leaderEpoch: this.epoch,
+      isLocal: this.state.role === "leader",
+    });
+  }
+
+  send(to: NodeId, endpoints: readonly Endpoint[], request: RaftRequest): void {
+    const requestId = this.peers.sent(to, request, this.nowMs);
+    this.emit({ type: "send", requestId, to, endpoints, request });
+  }
+
+  reply(token: number, reply: RaftReply): void {
+    this.emit({ type: "reply", token, reply });
+  }
+
+  refuseProposal(token: number, errorCode: number): void {
+    const { leaderId, epoch: leaderEpoch } = this;
+    this.emit({ type: "refuseProposal", token, errorCode, leaderId, leaderEpoch });
+  }
+
+  /** The leader fields of every response. */
+  leaderInfo(errorCode: number = NONE): LeaderInfo {
+    const isLocal = this.leaderId === this.localKey.id;
+    return {
+      errorCode,
+      leaderId: this.leaderId,
+      leaderEpoch: this.epoch,
+      leaderEndpoints: isLocal ? this.config.localEndpoints : this.leaderEndpoints,
+    };
+  }
+
+  /** Moves the high watermark forward; it never moves back. */
+  advanceHighWatermark(to: Offset): boolean {
+    if (to <= this.highWatermark) return false;
+    assert(to <= this.log.logEndOffset, () => `the high watermark ${to} is within the log`);
+    this.highWatermark = to;
+    // One step may commit both the addition and the removal of this replica.
+    if (this.voters.hadBetween(this.#firstEndOffset, to, this.localKey)) this.hasJoined = true;
+    this.voters.trimBelow(to);
+    this.emit({ type: "highWatermark", offset: to });
+    return true;
+  }
+
+  /** Truncates the log to where it agrees with the leader's. */
+  truncateTo(endOffset: Offset): void {
+    if (endOffset >= this.log.logEndOffset) return;
+    assert(
+      endOffset >= this.highWatermark,
+      `committed records stay: the log would be cut at ${endOffset}, below the high watermark ${this.highWatermark}`,
+    );
+    this.log.truncateTo(endOffset);
+    this.emit({ type: "truncate", endOffset });
+    const before = this.voters.latest;
+    this.voters.truncateTo(endOffset);
+    if (this.voters.latest !== before) this.emit({ type: "votersChanged", voters: this.voters.voters });
+  }
+
+  /**
+   * The fetch timeout, with a random part: the leader's last responses reach all followers together, and without it
+   * all would become candidates at the same moment and split the votes.
+   */
+  fetchDeadlineMs(): number {
+    const { fetchTimeoutMs, electionTimeoutMs, random } = this.config;
+    return this.nowMs + fetchTimeoutMs + random(Math.floor(electionTimeoutMs / 4) + 1);
+  }
+
+  /** An election timeout with its random part (Raft section 5.2). */
+  randomElectionTimeoutMs(): number {
+    return this.config.electionTimeoutMs + this.config.random(this.config.electionTimeoutMs + 1);
+  }
+}
+
+/** Whether an effect concerns only this process, so that a later one of its kind replaces it. */
+function isPrivate(effect: Effect): boolean {
+  return effect.type === "persist" || effect.type === "leaderChanged";
+}
+
+function voteText({ leaderEpoch, votedKey }: QuorumState): string {
+  return `${leaderEpoch} ${votedKey === null ? "" : keyText(votedKey)}`;
+}
+
+function quorumStateText(state: QuorumState): string {
+  return `${state.leaderId} ${voteText(state)}`;
+}

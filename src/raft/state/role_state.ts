@@ -1,0 +1,111 @@
+/** The state that belongs to one role and ends with it. */
+
+import type { NodeId, Offset } from "../../core/ids.ts";
+import type { HeldFetches } from "../rules/held_fetches.ts";
+import type { ChangeVoterResponse } from "../messages.ts";
+import type { EpochStart, KRaftVersionAt, OffsetAndEpoch, ReplicaKey, Voter, VotersAt } from "../types.ts";
+import type { Progress, VoterProgress } from "./progress.ts";
+import type { VoteTally } from "./vote_tally.ts";
+
+/** Has no leader: waits for one, or for its election timeout. */
+export interface UnattachedState {
+  readonly role: "unattached";
+  electionDeadlineMs: number;
+}
+
+/** Asks whether it would win an election (KIP-996). The epoch and the leader stay as they were. */
+export interface ProspectiveState {
+  readonly role: "prospective";
+  readonly tally: VoteTally;
+  readonly electionDeadlineMs: number;
+  /** The earliest time of its own election: later while it lets another candidate go first. */
+  standsAtMs: number;
+}
+
+export interface CandidateState {
+  readonly role: "candidate";
+  readonly tally: VoteTally;
+  /** When the election times out; earlier once it is lost. */
+  electionDeadlineMs: number;
+  isLost: boolean;
+}
+
+/** A snapshot that is being downloaded from the leader. */
+export interface SnapshotDownload {
+  readonly snapshotId: OffsetAndEpoch;
+  position: number;
+}
+
+export interface FollowerState {
+  readonly role: "follower";
+  /** When the leader counts as lost. */
+  fetchDeadlineMs: number;
+  /** Whether the leader has answered a fetch in this epoch. It is alive then, and pre-votes are refused. */
+  hasFetched: boolean;
+  /** The leader's last known high watermark; -1 when unknown. */
+  leaderHighWatermark: Offset;
+  download: SnapshotDownload | null;
+  /** When to check this replica's entry in the voter set next. */
+  upkeepAtMs: number;
+}
+
+/** The one voter change under way (KIP-853). */
+export interface VoterChange {
+  readonly kind: ChangeVoterResponse["type"];
+  /** Null once answered. */
+  token: number | null;
+  /** The voter that joins, leaves or changes; null when the set stays but goes into the log. */
+  readonly voter: Voter | null;
+  readonly ackWhenCommitted: boolean;
+  readonly deadlineMs: number;
+  /** The offset of the VotersRecord, or null while the new voter is still catching up. */
+  offset: Offset | null;
+}
+
+export interface LeaderState {
+  readonly role: "leader";
+  readonly electedMs: number;
+  /** Where this epoch's records begin: the LeaderChange record. */
+  readonly epochStartOffset: Offset;
+  /** By canonical key text; voters and observers. */
+  readonly replicas: Map<string, Progress>;
+  voters: VoterProgress | null;
+  readonly held: HeldFetches;
+  /** When to remove observers that no longer fetch. */
+  sweepAtMs: number;
+  /** When to announce this leader to each voter that does not fetch; absent: at once. */
+  readonly announceAtMs: Map<NodeId, number>;
+  /** Whether a record of this epoch is committed. */
+  isReady: boolean;
+  change: VoterChange | null;
+}
+
+/** Was the leader of this epoch and tells the voters that it resigned. It never leads this epoch again. */
+export interface ResignedState {
+  readonly role: "resigned";
+  readonly deadlineMs: number;
+  readonly unacknowledged: Map<NodeId, Voter>;
+  readonly preferredCandidates: readonly ReplicaKey[];
+}
+
+export type RoleState =
+  | UnattachedState
+  | ProspectiveState
+  | CandidateState
+  | FollowerState
+  | LeaderState
+  | ResignedState;
+
+/** The change to the log that the driver must report before any other event. */
+export type PendingWork =
+  | {
+    readonly kind: "append";
+    readonly source: "control" | "proposal" | "fetched";
+    readonly endOffset: Offset;
+    readonly epochStarts: readonly EpochStart[];
+    readonly voterSets: readonly VotersAt[];
+    readonly kraftVersions: readonly KRaftVersionAt[];
+    /** The leader's high watermark that came with fetched records; -1 for the leader's own. */
+    readonly highWatermark: Offset;
+  }
+  | { readonly kind: "install"; readonly snapshotId: OffsetAndEpoch };

@@ -1,0 +1,112 @@
+/** The voter sets and kraft.version of the log (KIP-853). The newest one is in force, committed or not. */
+
+import { type NodeId, type Offset, offset } from "../../core/ids.ts";
+import { ZERO_UUID } from "../../core/bytes/uuid.ts";
+import type { KRaftVersionAt, ReplicaKey, Voter, VotersAt } from "../types.ts";
+
+/** Whether two keys can be the same replica: an unknown directory matches any (kraft.version 0). */
+export function sameReplica(left: ReplicaKey, right: ReplicaKey): boolean {
+  if (left.id !== right.id) return false;
+  if (left.directoryId === right.directoryId) return true;
+  return left.directoryId === ZERO_UUID || right.directoryId === ZERO_UUID;
+}
+
+/** Whether an entry names exactly this replica. An entry without a directory id may mean the node's former disk. */
+export function isNamedBy(entry: ReplicaKey, key: ReplicaKey): boolean {
+  return entry.id === key.id && entry.directoryId === key.directoryId;
+}
+
+/** The key without the other fields of a voter. */
+export function keyOf(key: ReplicaKey): ReplicaKey {
+  return { id: key.id, directoryId: key.directoryId };
+}
+
+/** Text for maps: a replica is its id and its directory. */
+export function keyText(key: ReplicaKey): string {
+  return `${key.id}/${key.directoryId}`;
+}
+
+/** How many voters make a majority. */
+export function majorityOf(voterCount: number): number {
+  return Math.floor(voterCount / 2) + 1;
+}
+
+/** The voter sets and versions in the log, newest last, to return to an earlier one when the log is truncated. */
+export class VoterHistory {
+  #sets: VotersAt[];
+  #versions: KRaftVersionAt[];
+
+  constructor(sets: readonly VotersAt[], versions: readonly KRaftVersionAt[]) {
+    this.#sets = [...sets];
+    this.#versions = [...versions];
+  }
+
+  get latest(): VotersAt {
+    return this.#sets.at(-1) ?? { offset: offset(-1), voters: [] };
+  }
+
+  get voters(): readonly Voter[] {
+    return this.latest.voters;
+  }
+
+  get kraftVersion(): KRaftVersionAt {
+    return this.#versions.at(-1) ?? { offset: offset(-1), version: 0 };
+  }
+
+  voter(id: NodeId): Voter | undefined {
+    return this.voters.find((voter) => voter.id === id);
+  }
+
+  /** Whether this replica, directory id included, is a voter. */
+  includes(key: ReplicaKey): boolean {
+    return this.voters.some((voter) => sameReplica(voter, key));
+  }
+
+  /**
+   * Whether the replica is in the current set, or in the one before while the change may be uncommitted. Raft thesis
+   * section 4.2.2: a voter that is being removed may have the only log that can win, so it can still be a candidate.
+   */
+  mayNeed(key: ReplicaKey): boolean {
+    return this.#sets.some(({ voters }) => voters.some((voter) => sameReplica(voter, key)));
+  }
+
+  /** Whether a voter set at an offset in [`from`, `to`) has the replica. */
+  hadBetween(from: Offset, to: Offset, key: ReplicaKey): boolean {
+    return this.#sets.some((set) =>
+      set.offset >= from && set.offset < to && set.voters.some((voter) => isNamedBy(voter, key))
+    );
+  }
+
+  append(sets: readonly VotersAt[], versions: readonly KRaftVersionAt[]): void {
+    this.#sets.push(...sets);
+    this.#versions.push(...versions);
+  }
+
+  /** Forgets the sets and versions at or after `endOffset`. */
+  truncateTo(endOffset: Offset): void {
+    while ((this.#sets.at(-1)?.offset ?? -1) >= endOffset) this.#sets.pop();
+    while ((this.#versions.at(-1)?.offset ?? -1) >= endOffset) this.#versions.pop();
+  }
+
+  /**
+   * Replaces everything with the content of a snapshot. A snapshot without voters or version is one of a static
+   * quorum, where the configured ones stay.
+   */
+  installSnapshot(voters: VotersAt | null, version: KRaftVersionAt | null): void {
+    this.#sets = voters === null ? this.#sets.filter(({ offset }) => offset < 0) : [voters];
+    this.#versions = version === null ? this.#versions.filter(({ offset }) => offset < 0) : [version];
+  }
+
+  /** Forgets sets that a later, committed one has replaced. */
+  trimBelow(highWatermark: Offset): void {
+    while (this.#sets.length > 1 && this.#sets[1]!.offset < highWatermark) this.#sets.shift();
+    while (this.#versions.length > 1 && this.#versions[1]!.offset < highWatermark) this.#versions.shift();
+  }
+
+  /** Replaces the voter with the same id in memory only: kraft.version 0 cannot store new endpoints. */
+  replaceInMemory(voter: Voter): void {
+    const latest = this.latest;
+    const voters = latest.voters.map((old) => old.id === voter.id ? voter : old);
+    this.#sets[this.#sets.length - 1] = { offset: latest.offset, voters };
+  }
+}

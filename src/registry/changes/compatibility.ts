@@ -1,0 +1,142 @@
+/** Checks a schema against the existing versions, by the compatibility level of its subject. */
+
+import { COMPATIBILITY_LEVELS } from "../../config/table/schema_registry.ts";
+import type { FencedSchema } from "../fence/fenced_schema.ts";
+import { refusing } from "../parsed.ts";
+import type { Metadata, RegistryConfig, StoredSchema } from "../records.ts";
+import type { Basis } from "../registry.ts";
+
+export type Level = (typeof COMPATIBILITY_LEVELS)[number];
+
+/** The level of this name, in upper or lower case; null when there is none. */
+export function levelOf(name: string): Level | null {
+  const level = name.toUpperCase() as Level;
+  return COMPATIBILITY_LEVELS.includes(level) ? level : null;
+}
+
+/** A new schema, and its metadata as far as it has any. */
+export interface Candidate extends Pick<StoredSchema, "subject" | "metadata"> {
+  readonly parsed: FencedSchema;
+}
+
+/**
+ * The reasons why `candidate` is not compatible with `versions`, the oldest first; none when it is. The messages
+ * look as those of Confluent's registry.
+ */
+export async function incompatibilities(
+  candidate: Candidate,
+  versions: readonly StoredSchema[],
+  basis: Basis,
+): Promise<string[]> {
+  const config = basis.state.configFor(candidate.subject);
+  const conflicts = config?.validateFields === true ? await reservedFields(candidate, versions.at(-1)) : [];
+  if (conflicts.length > 0) return conflicts;
+  const level = levelOf(config?.compatibilityLevel ?? basis.defaultLevel) ?? "BACKWARD";
+  if (level === "NONE") return [];
+  const comparable = inGroup(candidate, versions, config);
+  for (const version of comparable.toReversed()) {
+    const isLenient = config?.compatibilityPolicy?.toUpperCase() === "LENIENT";
+    const settings = `{validateFields: '${config?.validateFields ?? false}', compatibility: '${level}'}`;
+    if (version.schemaType !== candidate.parsed.source.type) {
+      return ["Incompatible because of different schema type", settings];
+    }
+    const old = basis.schemas.stored(version, basis.state);
+    const reason = await old.whyUnusable();
+    if (reason !== null) {
+      // It came from another registry, and would block its subject for ever.
+      basis.logger.warn("the compatibility check skips a version that cannot be parsed", {
+        subject: version.subject,
+        version: version.version,
+        reason,
+      });
+      continue;
+    }
+    const messages = await refusing(differences(candidate.parsed, old, { level, isLenient }));
+    if (messages.length === 0 && !level.endsWith("_TRANSITIVE")) break;
+    if (messages.length === 0) continue;
+    return [
+      ...messages,
+      `{oldSchemaVersion: ${version.version}}`,
+      `{oldSchema: '${version.schema}'}`,
+      settings,
+    ];
+  }
+  return [];
+}
+
+/** The names of fields that may not be used, with commas between them: a property of the metadata. */
+const RESERVED = "confluent:reserved";
+
+/** Finds fields with reserved names, and reserved names that were removed (`validateFields`). */
+async function reservedFields(
+  { parsed, metadata }: Candidate,
+  previous: StoredSchema | undefined,
+): Promise<string[]> {
+  const fieldNames = new Set((await parsed.facts()).fieldNames);
+  const reservedBy = (of: Metadata | null | undefined) =>
+    (of?.properties?.[RESERVED] ?? "").split(",").map((name) => name.trim()).filter((name) => name !== "");
+  const reserved = reservedBy(metadata);
+  return [
+    ...reservedBy(previous?.metadata).filter((name) => !reserved.includes(name)).map((name) =>
+      `{errorType:'RESERVED_FIELD_REMOVED', description:'The name ${name} was reserved in the old schema and is not in the new schema'}`
+    ),
+    ...reserved.filter((name) => fieldNames.has(name)).map((name) =>
+      `{errorType:'FIELD_CONFLICTS_WITH_RESERVED_FIELD', description:'The new schema has a field ${name}, whose name is reserved'}`
+    ),
+  ];
+}
+
+/** With a compatibility group, only versions count whose metadata has the same value under that name. */
+function inGroup(
+  { metadata }: Candidate,
+  versions: readonly StoredSchema[],
+  config: RegistryConfig | null,
+): readonly StoredSchema[] {
+  const group = config?.compatibilityGroup;
+  if (group === undefined) return versions;
+  const value = metadata?.properties?.[group];
+  return versions.filter((one) => one.metadata?.properties?.[group] === value);
+}
+
+async function differences(
+  schema: FencedSchema,
+  old: FencedSchema,
+  { level, isLenient }: { readonly level: Level; readonly isLenient: boolean },
+): Promise<string[]> {
+  return [
+    ...(level.startsWith("BACKWARD") ? [] : await shown(old, schema, { names: ["old", "new"], isLenient })),
+    ...(level.startsWith("FORWARD") ? [] : await shown(schema, old, { names: ["new", "old"], isLenient })),
+  ];
+}
+
+/**
+ * The changes that a lenient policy allows in JSON Schema: properties may be added and removed, whatever the others
+ * are.
+ */
+const LENIENT =
+  /^(?:(?:ADDITIONAL|UNEVALUATED)_PROPERTIES_(?:NARROWED|REMOVED)|PROPERTY_(?:ADDED_TO_OPEN|(?:ADDED|REMOVED)_NOT_COVERED_BY_PARTIALLY_OPEN)_CONTENT_MODEL)$/;
+
+/**
+ * Messages call the two schemas "new" and "old", and have the rule in quotes after the type, because clients parse
+ * them.
+ */
+async function shown(
+  reader: FencedSchema,
+  writer: FencedSchema,
+  { names, isLenient }: {
+    readonly names: readonly [reader: string, writer: string];
+    readonly isLenient: boolean;
+  },
+): Promise<string[]> {
+  const found = (await reader.incompatibilitiesWith(writer)).filter(({ rule }) =>
+    !isLenient || !LENIENT.test(rule)
+  );
+  return found.map(({ rule, path, description, info }) => {
+    const text = description
+      .replaceAll("the reader schema", `the ${names[0]} schema`)
+      .replaceAll("the writer schema", `the ${names[1]} schema`);
+    return reader.source.type === "AVRO"
+      ? `{errorType:'${rule}', description:'${text}', additionalInfo:'${info ?? path}'}`
+      : `{errorType:"${rule}", description:"${text}"}`;
+  });
+}

@@ -1,0 +1,103 @@
+/** The metadata and rules that a schema inherits from its previous version and from the settings of its subject. */
+
+import { isFields } from "../../core/text/exact_json.ts";
+import type { Metadata, RegistryConfig, Rule, RuleSet, StoredSchema } from "../records.ts";
+
+/** The property with the version number, for users who want versions that differ in nothing else. */
+const VERSION = "confluent:version";
+
+type Contract = Pick<StoredSchema, "metadata" | "ruleSet">;
+
+/** The number that a schema will have as a version. */
+export interface ComingVersion {
+  readonly number: number;
+  /** Whether the client requested a certain version. */
+  readonly isAsked: boolean;
+}
+
+/**
+ * The metadata and rules of a schema: its own, or those of the previous version, over the defaults and under the
+ * overrides of its subject. `version` is null when a schema is only looked up.
+ */
+export function contractOf(
+  own: Contract,
+  previous: Contract | undefined,
+  config: RegistryConfig | null,
+  version: ComingVersion | null,
+): Contract {
+  const metadata = merged(
+    [config?.defaultMetadata, own.metadata ?? previous?.metadata, config?.overrideMetadata],
+    mergeMetadata,
+  );
+  const ruleSet = merged(
+    [config?.defaultRuleSet, own.ruleSet ?? previous?.ruleSet, config?.overrideRuleSet],
+    mergeRules,
+  );
+  const isNoted = version !== null && (version.isAsked || metadata?.properties?.[VERSION] !== undefined);
+  if (!isNoted) return { metadata, ruleSet };
+  const properties = { ...metadata?.properties, [VERSION]: String(version.number) };
+  return { metadata: { ...metadata, properties }, ruleSet };
+}
+
+/** The lists of rules in a rule set, by their names. */
+export function listsOf(ruleSet: RuleSet | null | undefined): [name: string, rules: readonly Rule[]][] {
+  return Object.entries(ruleSet ?? {}).flatMap(([name, list]) =>
+    Array.isArray(list) ? [[name, list.filter(isFields)]] : []
+  );
+}
+
+/** A rule set of these fields, without those that are null or empty lists. */
+export function ruleSetOf(fields: RuleSet): RuleSet {
+  return Object.fromEntries(
+    Object.entries(fields).filter(([, one]) => one !== null && !(Array.isArray(one) && one.length === 0)),
+  );
+}
+
+/** Whether a version has the metadata and rules that were sent. */
+export function isSameContract(sent: Contract, one: Contract): boolean {
+  return textOf(sent.ruleSet) === textOf(one.ruleSet) && textOf(sent.metadata) === textOf(one.metadata);
+}
+
+/** The same without the number in the metadata; one that was sent must be the number of the version. */
+export function isSameButForNumber(sent: Contract, one: Contract & Pick<StoredSchema, "version">): boolean {
+  const number = sent.metadata?.properties?.[VERSION];
+  if (number !== undefined && number !== String(one.version)) return false;
+  const without = ({ metadata, ruleSet }: Contract): Contract => {
+    const { [VERSION]: _, ...properties } = metadata?.properties ?? {};
+    return { metadata: { ...metadata, properties }, ruleSet };
+  };
+  return isSameContract(without(sent), without(one));
+}
+
+/** Empty parts are ignored. */
+function textOf(part: Metadata | RuleSet | null): string {
+  const entries = Object.entries(part ?? {}).filter(([, value]) => value && Object.keys(value).length > 0);
+  return JSON.stringify(Object.fromEntries(entries));
+}
+
+function merged<T extends object>(
+  parts: readonly (T | null | undefined)[],
+  merge: (a: T, b: T) => T,
+): T | null {
+  const given = parts.filter((one) => one !== null && one !== undefined);
+  return given.length === 0 ? null : given.reduce((a, b) => merge(a, b));
+}
+
+function mergeMetadata(a: Metadata, b: Metadata): Metadata {
+  const sensitive = [...new Set([...a.sensitive ?? [], ...b.sensitive ?? []])];
+  return {
+    ...(a.tags || b.tags ? { tags: { ...a.tags, ...b.tags } } : {}),
+    ...(a.properties || b.properties ? { properties: { ...a.properties, ...b.properties } } : {}),
+    ...(sensitive.length === 0 ? {} : { sensitive }),
+  };
+}
+
+/** A rule replaces the one of its name. */
+export function mergeRules(a: RuleSet, b: RuleSet): RuleSet {
+  const older = new Map(listsOf(a));
+  const lists = listsOf(b).map(([kind, newer]) => {
+    const names = new Set(newer.map(({ name }) => name));
+    return [kind, [...(older.get(kind) ?? []).filter(({ name }) => !names.has(name)), ...newer]];
+  });
+  return { ...a, ...b, ...Object.fromEntries(lists) };
+}

@@ -1,0 +1,147 @@
+/** Registers schemas. */
+
+import { incompatibilities } from "./compatibility.ts";
+import { contractOf } from "./data_contract.ts";
+import { refusals } from "../errors.ts";
+import type { RegistryRecord, StoredSchema } from "../records.ts";
+import type { Basis, Decision } from "../registry.ts";
+import { checkRules } from "./rules.ts";
+import { canonical, checkFlaws, findRegistered, findSame, findVerbatim, type SentSchema } from "./sent.ts";
+import { type Content, type RegistryState, sizeOf } from "../state.ts";
+import { contextOf, DEFAULT_CONTEXT } from "../subjects.ts";
+import { withTags } from "./tagging.ts";
+
+const IMPORTING: readonly string[] = ["IMPORT", "FORWARD"];
+
+/** Throws for a subject that cannot be changed. */
+export function checkWritable(subject: string, basis: Basis): void {
+  if (!basis.state.modeFor(subject).startsWith("READONLY")) return;
+  throw refusals.notPermitted(`Subject ${subject} in context ${contextOf(subject)} is in read-only mode`);
+}
+
+/** The version that a client gets for its schema. */
+export interface Registration {
+  readonly version: StoredSchema;
+  /** Whether the response must have the whole version: it has metadata or rules, or more than was sent. */
+  readonly isCompleted: boolean;
+}
+
+/** Adds a schema to the versions of its subject, unless it is one of them. */
+export async function register(request: SentSchema, basis: Basis): Promise<Decision<Registration>> {
+  const { state } = basis;
+  const { subject } = request;
+  const mode = state.modeFor(subject);
+  const isImport = mode === "IMPORT";
+  const versions = state.versions(subject, "without");
+  const previous = versions.at(-1);
+  checkRules(request.ruleSet);
+  const untagged = whole(request, isImport ? undefined : previous);
+  const sent = request.tagging === undefined ? untagged : await withTags(untagged, previous, basis);
+  const config = state.configFor(subject);
+  const hasOwnRules = config !== null && Object.keys(config).some((name) => /^(default|override)/.test(name));
+  const wanted = sent.version !== null && sent.version > 0 ? sent.version : null;
+  const comparable = comparableTo(sent.version, versions, isImport);
+  const fits = (one: StoredSchema | undefined): one is StoredSchema =>
+    one !== undefined && (sent.id === null || sent.id === one.id);
+  const verbatim = hasOwnRules ? undefined : await findVerbatim(sent, comparable, basis);
+  if (fits(verbatim)) return { records: [], result: { version: verbatim, isCompleted: false } };
+  const found = await canonical(sent, basis, sent.id === null ? "without" : "with");
+  const { parsed, text } = found;
+  const existing = hasOwnRules ? undefined : await findSame(found, comparable, basis);
+  if (fits(existing)) return { records: [], result: { version: existing, isCompleted: false } };
+  checkWritable(subject, basis);
+  checkMode(sent, mode);
+  const nextVersion = (state.versions(subject).at(-1)?.version ?? 0) + 1;
+  const version = wanted ?? nextVersion;
+  const coming = { number: nextVersion, isAsked: sent.version !== null };
+  const contract = isImport ? sent : contractOf(sent, previous, config, coming);
+  const schema = { ...text, metadata: contract.metadata, ruleSet: contract.ruleSet };
+  const isCompleted = !isImport &&
+    (request.schema.trim() === "" || contract.metadata !== null || contract.ruleSet !== null);
+  const same = findRegistered(schema, comparable);
+  if (fits(same)) return { records: [], result: { version: same, isCompleted } };
+  checkFlaws(found, basis);
+  if (!isImport) {
+    const messages = await incompatibilities({ ...schema, parsed }, versions, basis);
+    if (messages.length > 0) throw refusals.incompatible(subject, messages);
+    if (version !== nextVersion) {
+      throw refusals.invalidSchema("Version is not one more than previous version");
+    }
+  }
+  const { records, result } = stored(schema, { version, id: idFor(schema, basis) }, basis);
+  return { records, result: { version: result, isCompleted } };
+}
+
+/** The existing versions that may satisfy the client. A request for a new version by number never gets an old one. */
+function comparableTo(
+  version: number | null,
+  versions: readonly StoredSchema[],
+  isImport: boolean,
+): readonly StoredSchema[] {
+  if (version === null) return versions;
+  if (version < 0) return versions.slice(-1);
+  return isImport ? versions.filter((one) => one.version === version) : [];
+}
+
+/** A schema without a text is that of the version before it, with other metadata. */
+function whole(sent: SentSchema, previous: StoredSchema | undefined): SentSchema {
+  if (sent.schema.trim() !== "") return sent;
+  if (previous === undefined) throw refusals.invalidSchema("Empty schema");
+  const { schema, schemaType, references } = previous;
+  return { ...sent, schema, schemaType, references };
+}
+
+/** In import mode clients assign the ids, otherwise the registry does. */
+function checkMode({ subject, id }: SentSchema, mode: string): void {
+  const wanted = id === null ? mode === "READWRITE" : IMPORTING.includes(mode);
+  if (wanted) return;
+  const name = id === null ? "read-write" : "import";
+  throw refusals.notPermitted(`Subject ${subject} in context ${contextOf(subject)} is not in ${name} mode`);
+}
+
+/** The id of a schema: the one that it has in another subject, or the next one. */
+function idFor(schema: SentSchema, { state }: Basis): number {
+  const context = contextOf(schema.subject);
+  if (schema.id === null) return state.idOf(schema, context) ?? state.maxId(context) + 1;
+  const [other] = state.byId(schema.id, context);
+  const meaningOf = ({ schemaType, schema, references }: Content) =>
+    JSON.stringify([
+      schemaType,
+      schema,
+      references.map(({ name, subject, version }) => [name, subject, version]),
+    ]);
+  if (other !== undefined && meaningOf(other) !== meaningOf(schema)) {
+    throw refusals.notPermitted(
+      `Overwrite new schema with id ${schema.id} in context ${context} is not permitted.`,
+    );
+  }
+  return schema.id;
+}
+
+function stored(
+  { subject, schemaType, references, metadata, ruleSet, schema }: SentSchema,
+  place: Pick<StoredSchema, "id" | "version">,
+  { state, maxBytes }: Basis,
+): Decision<StoredSchema> {
+  const value = { subject, ...place, schemaType, references, metadata, ruleSet, schema, deleted: false };
+  if (state.sizeBytes + sizeOf(value) > maxBytes) throw refusals.full(state.sizeBytes, maxBytes);
+  const context = contextOf(subject);
+  const isNew = context !== DEFAULT_CONTEXT && !state.contexts.includes(context);
+  const replaced = state.version(subject, place.version, "with");
+  const records: RegistryRecord[] = [
+    ...(isNew ? [{ type: "CONTEXT", context, value: {} } as const] : []),
+    { type: "SCHEMA", subject, version: place.version, value },
+    ...replacedBy(value, state).map(({ version }) =>
+      ({ type: "SCHEMA", subject, version, value: null }) as const
+    ),
+    ...(replaced === undefined || replaced.id === place.id ? [] : [state.usedIds]),
+  ];
+  return { records, result: value };
+}
+
+/** The deleted versions whose schema is registered again: they are not needed, unless schemas refer to them. */
+function replacedBy({ subject, version, id }: StoredSchema, state: RegistryState): readonly StoredSchema[] {
+  return state.versions(subject, "only").filter((one) =>
+    one.id === id && one.version < version && state.referrers(subject, one.version, "with").length === 0
+  );
+}

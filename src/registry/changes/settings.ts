@@ -1,0 +1,125 @@
+/** Compatibility levels and modes: of a subject, of a context, or with null of the whole registry. */
+
+import { levelOf } from "./compatibility.ts";
+import { refusals } from "../errors.ts";
+import { MODES, type RegistryConfig, type RegistryRecord } from "../records.ts";
+import { checkWritable } from "./register.ts";
+import type { Basis, Decision } from "../registry.ts";
+import { checkRules } from "./rules.ts";
+import { contextPrefix, DEFAULT_CONTEXT, parseSubject } from "../subjects.ts";
+
+/** The settings of a subject; with `inScope` also inherited ones. Null when there are none. */
+export function configOf(subject: string | null, basis: Basis, inScope: boolean): RegistryConfig | null {
+  const { state, defaultLevel } = basis;
+  const applied = state.configFor(subject ?? "");
+  const found = inScope ? applied : state.config(subject);
+  if (found === null && subject !== null && !inScope) return null;
+  return { compatibilityLevel: applied?.compatibilityLevel ?? defaultLevel, ...found };
+}
+
+/** New values of settings; null removes one. */
+export type ConfigChanges = { readonly [K in keyof RegistryConfig]: RegistryConfig[K] | null };
+
+/** Changes the settings that are named, and returns all that are then set. */
+export function changeConfig(
+  subject: string | null,
+  changes: ConfigChanges,
+  basis: Basis,
+): Decision<RegistryConfig> {
+  const { compatibilityLevel = null, compatibilityPolicy } = changes;
+  if (!/^(?:STRICT|LENIENT)$/i.test(compatibilityPolicy ?? "STRICT")) throw refusals.invalidPolicy();
+  const level = compatibilityLevel === null ? null : levelOf(compatibilityLevel);
+  if (level === null && compatibilityLevel !== null) throw refusals.invalidLevel();
+  checkRules(changes.defaultRuleSet);
+  checkRules(changes.overrideRuleSet);
+  if (subject !== null) checkWritable(subject, basis);
+  const all = Object.entries({
+    ...basis.state.config(subject),
+    ...changes,
+    ...(level === null ? {} : { compatibilityLevel: level }),
+  });
+  const value: RegistryConfig = Object.fromEntries(all.filter(([, setting]) => setting !== null));
+  return { records: [{ type: "CONFIG", subject, value }], result: value };
+}
+
+/** Removes the settings, so that the inherited ones apply; returns the removed ones. */
+export function removeConfig(subject: string | null, basis: Basis): Decision<RegistryConfig> {
+  const result = configOf(subject, basis, false);
+  if (result === null) throw refusals.noSubject(subject!);
+  if (subject !== null) checkWritable(subject, basis);
+  const isSet = basis.state.config(subject) !== null;
+  return { records: isSet ? [{ type: "CONFIG", subject, value: null }] : [], result };
+}
+
+/** The mode that is set for a subject; with `inScope` the one that applies to it. */
+export function modeOf(subject: string | null, { state }: Basis, inScope: boolean): string | null {
+  if (inScope || state.mode(null) === "READONLY_OVERRIDE") return state.modeFor(subject ?? "");
+  return state.mode(subject) ?? (subject === null ? "READWRITE" : null);
+}
+
+/**
+ * Changes the mode; null removes it. Import mode needs a subject without schemas, unless `isForced`.
+ */
+export function changeMode(
+  subject: string | null,
+  name: string | null,
+  basis: Basis,
+  isForced: boolean,
+): Decision<string | null> {
+  if (name === null) return { records: withoutMode(subject, basis), result: null };
+  const mode = name.toUpperCase();
+  if (!MODES.some((one) => one === mode)) throw refusals.invalidMode();
+  const records: RegistryRecord[] = [{ type: "MODE", subject, value: { mode } }];
+  if (mode === "IMPORT" && modeOf(subject, basis, true) !== "IMPORT" && !isForced) {
+    if (basis.state.subjects("without", subject).length > 0) {
+      throw refusals.notPermitted("Cannot import since found existing subjects");
+    }
+    records.unshift(basis.state.usedIds, { type: "CLEAR_SUBJECT", subject, value: {} });
+  }
+  return { records, result: mode };
+}
+
+/**
+ * Removes a mode, so that the inherited one applies; returns the removed one. For a context, `isRecursive` includes the
+ * modes of its subjects.
+ */
+export function removeMode(
+  subject: string | null,
+  basis: Basis,
+  isRecursive: boolean,
+): Decision<string | null> {
+  const result = modeOf(subject, basis, false);
+  const { context, name } = parseSubject(subject ?? "");
+  if (name === "" && isRecursive) {
+    const all = basis.state.withModesIn(context);
+    return { records: all.flatMap((one) => withoutMode(one, basis)), result };
+  }
+  if (result === null) throw refusals.noSubject(subject!);
+  return { records: withoutMode(subject, basis), result };
+}
+
+function withoutMode(subject: string | null, { state }: Basis): RegistryRecord[] {
+  return state.mode(subject) === null ? [] : [{ type: "MODE", subject, value: null }];
+}
+
+/** Removes the settings that a deleted subject or context has of its own. */
+export function withoutSettings(subject: string, basis: Basis): RegistryRecord[] {
+  const hasConfig = basis.state.config(subject) !== null;
+  return [
+    ...withoutMode(subject, basis),
+    ...(hasConfig ? [{ type: "CONFIG", subject, value: null } as const] : []),
+  ];
+}
+
+/** Deletes a context without subjects, and its settings. An unknown context is no error. */
+export function deleteContext(context: string, basis: Basis): Decision<null> {
+  const { state } = basis;
+  if (context === DEFAULT_CONTEXT) throw refusals.notPermitted("The default context cannot be deleted");
+  const subject = contextPrefix(context);
+  if (state.subjects("with", subject).length > 0) throw refusals.contextNotEmpty(context);
+  const records: RegistryRecord[] = [
+    ...withoutSettings(subject, basis),
+    ...(state.contexts.includes(context) ? [{ type: "CONTEXT", context, value: null } as const] : []),
+  ];
+  return { records, result: null };
+}

@@ -1,0 +1,27 @@
+/** Changes the tags on the records and fields of schemas. */
+
+import type { TagEdit } from "../fence/tag_edits.ts";
+import type { StoredSchema } from "../records.ts";
+import type { Basis } from "../registry.ts";
+import { refusing } from "../parsed.ts";
+import { canonical, type SentSchema } from "./sent.ts";
+
+export interface TagChanges extends Omit<TagEdit, "inherited"> {
+  /** Whether the schema also gets the tags of the previous version. */
+  readonly areInherited: boolean;
+}
+
+/** A schema with the tags that were asked for. Throws `RegistryError` for records and fields that it does not have. */
+export async function withTags(
+  sent: SentSchema,
+  previous: StoredSchema | undefined,
+  basis: Basis,
+): Promise<SentSchema> {
+  const { toAdd, toRemove, areInherited } = sent.tagging!;
+  const { parsed } = await canonical(sent, basis, "without");
+  const hasFormer = areInherited && previous?.schemaType === sent.schemaType;
+  const inherited = hasFormer ? await refusing(basis.schemas.stored(previous, basis.state).tags()) : [];
+  const schema = await refusing(parsed.withTags({ toAdd, toRemove, inherited }));
+  // A version that was tagged has its number among its metadata, as if it had been requested.
+  return { ...sent, schema, version: sent.version ?? (toAdd.length + toRemove.length > 0 ? -1 : null) };
+}

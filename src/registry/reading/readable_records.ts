@@ -1,0 +1,258 @@
+/** Makes JSON of the keys and values that were written with a schema of a registry, or that the reader has explained. */
+
+import type { FetchedRecord, FetchedRecords } from "../../client/consumer/fetched.ts";
+import { concatenate } from "../../core/bytes/byte_writer.ts";
+import { WrittenJson } from "../../core/text/exact_json.ts";
+import { type RecordPart, type SchemaData, schemaDataOf } from "../../schemas/wire_format.ts";
+import type { FencedSchema } from "../fence/fenced_schema.ts";
+import { type Item, JOB_BYTES, JOB_ITEMS, type Outcome, outcomesOf } from "../fence/record_jobs.ts";
+import {
+  type FindOptions,
+  type FoundSchema,
+  FoundSchemas,
+  mayBeNumbers,
+  NUMBER_BYTES,
+  type Use,
+} from "./found_schemas.ts";
+import { type PlainType, readPlain } from "./plain_types.ts";
+
+const PARTS = ["key", "value"] as const;
+const SAMPLE = 64;
+/** The path to the first message of a Protobuf schema. */
+const FIRST_MESSAGE = Uint8Array.of(0);
+/** How many records that passed a limit are remembered: dashboards ask for the same ones again and again. */
+const MAX_REMEMBERED = 1_000;
+
+/** What was made of a key or value. */
+export interface Decoded<Found extends FoundSchema = FoundSchema> {
+  /** UTF-8; null when it stays bytes. */
+  readonly json: Uint8Array | null;
+  /** Null when no schema of the registry was used. */
+  readonly schema: Found | null;
+  /** Why it stays bytes, or what is odd in its JSON. */
+  readonly problem: string | null;
+  /** Whether it passed a limit of the fence, which took long. */
+  readonly isAtLimit?: boolean;
+}
+
+/** A record with what was made of its key and value; nothing for those that name no schema. */
+export type ReadableRecord<Found extends FoundSchema = FoundSchema> = FetchedRecord & {
+  readonly decodedKey?: Decoded<Found> | undefined;
+  readonly decodedValue?: Decoded<Found> | undefined;
+};
+
+/** The fields that a record in JSON has for what was made of its key or value. */
+export function decodedFields(part: RecordPart, decoded: Decoded | undefined): object | undefined {
+  if (decoded === undefined) return undefined;
+  const { json, problem } = decoded;
+  return {
+    ...json &&
+      { [part === "key" ? "decodedKey" : "decodedValue"]: new WrittenJson(json) },
+    ...problem !== null && { [`${part}Problem`]: problem },
+  };
+}
+
+/** How the reader wants a key or value read: as a plain type, or with a schema of its own. */
+export type ReadAs = PlainType | FencedSchema;
+
+/** The options of a reader. */
+export interface Reading<Found extends FoundSchema> {
+  /** Calls the function for each record while it gives true. By default in one go. */
+  readonly walk?: (visit: (record: FetchedRecord) => boolean | Promise<boolean>) => Promise<void>;
+  /** Whether the reader may see a schema; by default everybody may. */
+  readonly maySee?: (schema: Found) => boolean;
+  /** Awaited whenever some decoded records were shown, which may be far larger than their bytes. */
+  readonly onProgress?: () => Promise<void>;
+  readonly readAs?: { readonly [part in RecordPart]?: ReadAs | undefined };
+}
+
+export interface ReadableOptions<Found extends FoundSchema> extends FindOptions<Found> {
+  /** The largest JSON of one key or value, in bytes. */
+  readonly maxJsonBytes: number;
+}
+
+type Held<Found extends FoundSchema> = {
+  -readonly [K in keyof ReadableRecord<Found>]: ReadableRecord<Found>[K];
+};
+
+/** A key or value that goes behind the fence. */
+interface Pending<Found extends FoundSchema> extends Item {
+  readonly record: number;
+  readonly part: RecordPart;
+  /** Null with the reader's own schema. */
+  readonly use: Use<Found> | null;
+}
+
+export class ReadableRecords<Found extends FoundSchema = FoundSchema> {
+  readonly #maxJsonBytes: number;
+  readonly #schemas: FoundSchemas<Found>;
+  readonly #atLimit = new Map<string, Decoded<Found>>();
+
+  constructor(options: ReadableOptions<Found>) {
+    this.#maxJsonBytes = options.maxJsonBytes;
+    this.#schemas = new FoundSchemas(options);
+  }
+
+  /** Shows every record to `visit`, as `FetchedRecords.forEach` does. Those with schemas are decoded in groups first. */
+  async forEach(
+    fetched: FetchedRecords,
+    visit: (record: ReadableRecord<Found>) => boolean,
+    reading: Reading<Found> = {},
+  ): Promise<void> {
+    const { walk = (visitEach) => fetched.forEachWaiting(visitEach), readAs } = reading;
+    const isChosen = readAs?.key !== undefined || readAs?.value !== undefined;
+    let [group, bytes] = [[] as Held<Found>[], 0];
+    // Groups grow, so that a reader of few records does not wait for many.
+    let size = 1;
+    const show = () => {
+      const records = group;
+      [group, bytes, size] = [[], 0, Math.min(JOB_ITEMS, size * 8)];
+      return this.#show(records, fetched, visit, reading);
+    };
+    await walk((record) => {
+      const { key, value, headers } = record;
+      const isPlain = group.length === 0 && !isChosen && schemaDataOf("key", key, headers) === null &&
+        schemaDataOf("value", value, headers) === null;
+      if (isPlain) return visit(record);
+      const { offset, timestamp } = record;
+      group.push({ offset, timestamp, key, value, headers, decodedKey: undefined, decodedValue: undefined });
+      bytes += (key?.length ?? 0) + (value?.length ?? 0);
+      // Whether data are numbers shows in their neighbours.
+      const mayBeNumber = key?.length === NUMBER_BYTES || value?.length === NUMBER_BYTES;
+      return group.length < (mayBeNumber ? Math.max(size, SAMPLE) : size) && bytes < JOB_BYTES || show();
+    });
+    if (group.length > 0) await show();
+  }
+
+  /** Resolves with whether `visit` wants more. */
+  async #show(
+    records: readonly Held<Found>[],
+    { topic, partition }: FetchedRecords,
+    visit: (record: ReadableRecord<Found>) => boolean,
+    reading: Reading<Found>,
+  ): Promise<boolean> {
+    const placeOf = ({ record, part, bytes }: Pending<Found>) =>
+      `${topic} ${partition} ${records[record]!.offset} ${
+        records[record]!.timestamp
+      } ${part} ${bytes.length}`;
+    const pending = (await this.#prepare(records, topic, reading)).filter((one) => {
+      const known = this.#atLimit.size === 0 ? undefined : this.#atLimit.get(placeOf(one));
+      if (known !== undefined) put(records[one.record]!, one.part, known);
+      return known === undefined;
+    });
+    let [done, shown] = [0, 0];
+    const showReady = () => {
+      for (const end = pending[done]?.record ?? records.length; shown < end; shown++) {
+        const record = records[shown]!;
+        if (!visit(record)) return false;
+        record.decodedKey = record.decodedValue = undefined;
+      }
+      return true;
+    };
+    if (!showReady()) return false;
+    const task = { kind: "decode", maxJsonBytes: this.#maxJsonBytes } as const;
+    for await (const outcomes of outcomesOf(pending, { task, party: `reading ${topic}` })) {
+      outcomes.forEach(({ problem }, index) => {
+        const doubt = problem && pending[done + index]!.use?.doubt;
+        if (doubt) doubt.hasNumbers = true;
+      });
+      for (const outcome of outcomes) {
+        const one = pending[done++]!;
+        const decoded = decodedOf(one, outcome);
+        put(records[one.record]!, one.part, decoded);
+        if (!decoded.isAtLimit) continue;
+        if (this.#atLimit.size === MAX_REMEMBERED) this.#atLimit.clear();
+        this.#atLimit.set(placeOf(one), { ...decoded, isAtLimit: false });
+      }
+      if (!showReady()) return false;
+      await reading.onProgress?.();
+    }
+    return true;
+  }
+
+  /** Decides how each key and value is read, and does at once what needs no schema. */
+  async #prepare(
+    records: readonly Held<Found>[],
+    topic: string,
+    { readAs = {}, maySee = () => true }: Reading<Found>,
+  ): Promise<Pending<Found>[]> {
+    const named = PARTS.map((part) => records.map((one) => schemaDataOf(part, one[part], one.headers)));
+    const [keys, values] = await Promise.all(
+      PARTS.map((part, at) =>
+        this.#schemas.find(readAs[part] === undefined ? named[at]! : [], { topic, part, maySee })
+      ),
+    );
+    const pending: Pending<Found>[] = [];
+    records.forEach((held, record) => {
+      for (let at = 0; at < PARTS.length; at++) {
+        const part = PARTS[at]!;
+        const bytes = held[part];
+        if (bytes === null) continue;
+        const chosen = readAs[part];
+        const data = named[at]![record] ?? null;
+        if (typeof chosen === "string") put(held, part, { schema: null, ...readPlain(chosen, bytes) });
+        else if (chosen !== undefined) {
+          for (const one of readingsOf(chosen, bytes, data)) {
+            pending.push({ record, part, schema: chosen, bytes: one, use: null });
+          }
+        } else if (data !== null) {
+          const use = (part === "key" ? keys : values)!(data, bytes.length);
+          if (typeof use === "string") put(held, part, { json: null, schema: null, problem: use });
+          else {pending.push({
+              record,
+              part,
+              schema: use.found.schema,
+              bytes: data.data,
+              use,
+            });}
+        }
+      }
+    });
+    return pending;
+  }
+}
+
+/** The data for the reader's own schema. Bytes that seem to begin with an id may also be data from the first byte on. */
+function readingsOf({ source }: FencedSchema, bytes: Uint8Array, named: SchemaData | null): Uint8Array[] {
+  if (named?.isInHeader) return [named.data];
+  const whole = source.type === "PROTOBUF" ? concatenate([FIRST_MESSAGE, bytes]) : bytes;
+  return named === null ? [whole] : [named.data, whole];
+}
+
+/** The reading that fits, of those with and without an id in front. */
+function betterOf<Found extends FoundSchema>(first: Decoded<Found>, second: Decoded<Found>): Decoded<Found> {
+  if (second.problem !== null) return first;
+  if (first.problem !== null) return second;
+  return {
+    json: null,
+    schema: null,
+    problem: "the record matches the given schema both with and without a schema id prefix",
+  };
+}
+
+function decodedOf<Found extends FoundSchema>(
+  { use, schema }: Pending<Found>,
+  { bytes, problem }: Outcome,
+): Decoded<Found> {
+  const found = use?.found ?? null;
+  if (use?.doubt?.hasNumbers) return { json: null, schema: null, problem: mayBeNumbers(use.found.id) };
+  if (problem === null) return { json: bytes, schema: found, problem };
+  // Valid JSON is no accident, but many bytes are valid Avro or Protobuf in part.
+  const isAccident = use?.isForeign && problem.kind === "breach" && schema.source.type !== "JSON";
+  const text = `${found === null ? "the given schema" : `schema ${found.id}`}: ${problem.text}`;
+  return {
+    json: isAccident ? null : bytes,
+    schema: found,
+    problem: text,
+    isAtLimit: problem.kind === "limit",
+  };
+}
+
+function put<Found extends FoundSchema>(
+  record: Held<Found>,
+  part: RecordPart,
+  decoded: Decoded<Found>,
+): void {
+  if (part === "key") record.decodedKey = record.decodedKey ? betterOf(record.decodedKey, decoded) : decoded;
+  else record.decodedValue = record.decodedValue ? betterOf(record.decodedValue, decoded) : decoded;
+}

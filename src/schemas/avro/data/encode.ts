@@ -1,0 +1,118 @@
+/** From JSON to Avro's binary encoding (specification 1.12, "Binary Encoding"). */
+
+import { ByteWriter } from "../../../core/bytes/byte_writer.ts";
+import { messageOf } from "../../../core/errors.ts";
+import { isFields, parseExact } from "../../../core/text/exact_json.ts";
+import type { Long } from "../../../core/bytes/long.ts";
+import { encodeUtf8 } from "../../../core/bytes/utf8.ts";
+import { quoted } from "../../json/text.ts";
+import { Path } from "../../path.ts";
+import { SchemaError } from "../../schema.ts";
+import { bothReadings, describe, type ScalarType, storedOf } from "./scalars.ts";
+import { type AvroType, nameOf, type RecordType, type UnionType } from "../types.ts";
+import { choicesOf, closestChoice, defaultChoice, givenFields } from "./unions.ts";
+
+/** How much of a list of names a message has, in characters. */
+const MAX_SHOWN = 100;
+
+/** The bytes for a JSON text. Throws {@link SchemaError} when it does not match the type. */
+export function encode(type: AvroType, json: string): Uint8Array {
+  let value: unknown;
+  try {
+    value = parseExact(json);
+  } catch (error) {
+    throw new SchemaError(`The value is not JSON: ${messageOf(error)}`);
+  }
+  const encoder = new Encoder();
+  encoder.value(type, value, false);
+  return encoder.writer.toBytes();
+}
+
+class Encoder {
+  readonly writer = new ByteWriter();
+  readonly #path = new Path();
+
+  /** `isDefault` for a default value in the schema, which has neither union branches nor readable forms. */
+  value(type: AvroType, value: unknown, isDefault: boolean): void {
+    if (type.kind === "record") return this.#record(type, value, isDefault);
+    if (type.kind === "union") return this.#union(type, value, isDefault);
+    if (type.kind !== "array" && type.kind !== "map") return this.#scalar(type, value, isDefault);
+    if (!(type.kind === "array" ? Array.isArray(value) : isFields(value))) return this.#refuse(type, value);
+    const entries = Array.isArray(value) ? [...value.entries()] : Object.entries(value as object);
+    if (entries.length > 0) this.writer.writeVarlong(entries.length);
+    for (const [key, item] of entries) {
+      this.#path.enter(key);
+      if (typeof key === "string") this.#bytes(encodeUtf8(key));
+      this.value(type.kind === "array" ? type.items : type.values, item, isDefault);
+      this.#path.leave();
+    }
+    this.writer.writeVarlong(0);
+  }
+
+  #record(type: RecordType, value: unknown, isDefault: boolean): void {
+    if (!isFields(value)) return this.#refuse(type, value);
+    for (const field of type.fields) {
+      this.#path.enter(field.name);
+      if (Object.hasOwn(value, field.name)) this.value(field.type, value[field.name], isDefault);
+      else if (field.default !== undefined) this.value(field.type, field.default, true);
+      else this.#path.fail("the field is missing and has no default");
+      this.#path.leave();
+    }
+    if (givenFields(type, value).length === Object.keys(value).length) return;
+    const names = new Set(type.fields.map((field) => field.name));
+    const unknown = Object.keys(value).filter((name) => !names.has(name));
+    this.#path.fail(`${type.fullName} has no field ${unknown.join(", ").slice(0, MAX_SHOWN)}`);
+  }
+
+  #union(type: UnionType, value: unknown, isDefault: boolean): void {
+    const [choice = closestChoice(type, value), second] = isDefault
+      ? [defaultChoice(type, value)]
+      : choicesOf(type, value);
+    if (choice === undefined) return this.#refuse(type, value);
+    if (second !== undefined) {
+      const names = [choice, second].map(({ index }) => `{"${nameOf(type.branches[index]!)}": ...}`);
+      this.#path.fail(`${quoted(value)} matches more than one union branch: write ${names.join(" or ")}`);
+    }
+    this.writer.writeVarlong(choice.index);
+    this.value(type.branches[choice.index]!, choice.value, isDefault);
+  }
+
+  #scalar(type: ScalarType, value: unknown, isDefault: boolean): void {
+    const stored = storedOf(type, value, isDefault);
+    if (stored === undefined) return this.#refuse(type, value);
+    const both = isDefault ? null : bothReadings(type, value);
+    if (both !== null) {
+      const readings = `it is ${both[0]} as digits, and ${both[1]} as bytes in Avro's JSON encoding`;
+      this.#path.fail(`${quoted(value)} is ambiguous: ${readings}; write the number without quotes`);
+    }
+    switch (type.kind) {
+      case "null":
+        return;
+      case "boolean":
+        return this.writer.writeBool(stored === true);
+      case "int":
+      case "long":
+        return this.writer.writeVarlong(stored as Long);
+      case "float":
+        return this.writer.writeRaw(new Uint8Array(Float32Array.of(stored as number).buffer));
+      case "double":
+        return this.writer.writeRaw(new Uint8Array(Float64Array.of(stored as number).buffer));
+      case "enum":
+        return this.writer.writeVarlong(type.symbols.indexOf(stored as string));
+      case "string":
+      case "bytes":
+        return this.#bytes(typeof stored === "string" ? encodeUtf8(stored) : stored as Uint8Array);
+      case "fixed":
+        return this.writer.writeRaw(stored as Uint8Array);
+    }
+  }
+
+  #bytes(bytes: Uint8Array): void {
+    this.writer.writeVarlong(bytes.length);
+    this.writer.writeRaw(bytes);
+  }
+
+  #refuse(type: AvroType, value: unknown): never {
+    return this.#path.fail(`expected ${describe(type).slice(0, MAX_SHOWN)}, not ${quoted(value)}`);
+  }
+}

@@ -1,0 +1,83 @@
+/** Values of primitive types: their bytes in Avro, and their JSON. */
+
+import { Buffer } from "node:buffer";
+import { longOf, plainNumber, printExact, WrittenNumber } from "../../../core/text/exact_json.ts";
+import { isNotFinite } from "../defaults.ts";
+import { readableBytes, readableNumber } from "./logical.ts";
+import { type AvroType, type EnumType, type FixedType, nameOf, type PrimitiveType } from "../types.ts";
+
+export type ScalarType = PrimitiveType | EnumType | FixedType;
+
+/** The name of a type in messages. */
+export function describe(type: AvroType): string {
+  if (type.kind === "union") return type.branches.map(describe).join(" or ");
+  const logical = type.attributes.get("logicalType");
+  if (logical === "decimal" && (type.kind === "bytes" || type.kind === "fixed") && !readableBytes(type)) {
+    return `${nameOf(type)} (not a decimal: Avro ignores one with an invalid precision or a scale above it)`;
+  }
+  return typeof logical === "string" ? `${nameOf(type)} (${logical})` : nameOf(type);
+}
+
+/**
+ * The stored form of a JSON value; undefined when it does not match the type. Defaults in a schema never have a
+ * readable form.
+ */
+export function storedOf(type: ScalarType, value: unknown, isDefault = false) {
+  switch (type.kind) {
+    case "null":
+      return value === null ? null : undefined;
+    case "boolean":
+      return typeof value === "boolean" ? value : undefined;
+    case "int":
+    case "long": {
+      const stored = (isDefault ? null : readableNumber(type)?.read(value)) ?? longOf(value);
+      return stored === null || (type.kind === "int" && stored !== (Number(stored) | 0)) ? undefined : stored;
+    }
+    case "float":
+    case "double": {
+      const stored = isNotFinite(value) ? Number(value) : plainNumber(value);
+      if (typeof stored !== "number") return undefined;
+      const isTooLarge = Number.isFinite(stored)
+        ? type.kind === "float" && !Number.isFinite(Math.fround(stored))
+        : !isDefault && value instanceof WrittenNumber;
+      return isTooLarge ? undefined : stored;
+    }
+    case "string":
+      // JSON escapes can contain characters that UTF-8 cannot.
+      return typeof value === "string" && value.isWellFormed() ? value : undefined;
+    case "enum":
+      return typeof value === "string" && type.symbols.includes(value) ? value : undefined;
+    case "bytes":
+    case "fixed": {
+      const readable = isDefault ? null : readableBytes(type);
+      if (readable !== null) return readable.read(value) ?? undefined;
+      // Each character stands for one byte.
+      if (typeof value !== "string" || /[\u0100-\uffff]/.test(value)) return undefined;
+      return type.kind === "fixed" && value.length !== type.size ? undefined : Buffer.from(value, "latin1");
+    }
+  }
+}
+
+/**
+ * The two amounts that a text can be for a decimal: its digits, and its characters as bytes, which is Avro's own JSON.
+ * Null when it has one reading at most.
+ */
+export function bothReadings(type: ScalarType, value: unknown): readonly [string, string] | null {
+  if (typeof value !== "string" || (type.kind !== "bytes" && type.kind !== "fixed")) return null;
+  const readable = readableBytes(type);
+  const forms = [readable?.read(value), storedOf(type, value, true) as Uint8Array | undefined];
+  let isValid = true;
+  const [digits, bytes] = forms.map((one) => one && printExact(readable?.show(one, () => isValid = false)));
+  return digits && bytes && isValid && digits !== bytes ? [digits, bytes] : null;
+}
+
+/** The shortest number that becomes the same float. */
+export function shortestFloat(float: number): number {
+  if (float === 0) return float;
+  // A float has 6 digits at least, and zeros at their end do not show.
+  for (let digits = Math.abs(float) < 2 ** -126 ? 1 : 6; digits < 9; digits++) {
+    const short = Number(float.toPrecision(digits));
+    if (Math.fround(short) === float) return short;
+  }
+  return float;
+}

@@ -1,0 +1,86 @@
+/**
+ * Unions in JSON. Avro's own JSON names the branch of each value but null, as in `{"string":"x"}`; people leave that out.
+ * Both are read. A value is written without the name wherever reading it would find the same branch.
+ */
+
+import { isFields } from "../../../core/text/exact_json.ts";
+import { isValidDefault } from "../defaults.ts";
+import { storedOf } from "./scalars.ts";
+import { type AvroType, type Field, nameOf, type RecordType, type UnionType } from "../types.ts";
+
+export interface Choice {
+  /** The place of the branch in the union. */
+  readonly index: number;
+  /** The value without the name of the branch. */
+  readonly value: unknown;
+}
+
+/** The branch of a value of JSON; more than one when it fits them all, and none when it fits nowhere. */
+export function choicesOf(union: UnionType, value: unknown): readonly Choice[] {
+  const names = isFields(value) ? Object.keys(value) : [];
+  if (names.length === 1 && isFields(value)) {
+    const index = union.branches.findIndex((branch) => nameOf(branch) === names[0]);
+    const inner = value[names[0]!];
+    if (index >= 0 && mayBe(union.branches[index]!, inner)) return [{ index, value: inner }];
+  }
+  return union.branches.flatMap((branch, index) => mayBe(branch, value) ? [{ index, value }] : []);
+}
+
+/** The branch that a value which fits none was probably meant for, so that a message can name the wrong field. */
+export function closestChoice(union: UnionType, value: unknown): Choice | undefined {
+  if (!isFields(value)) return undefined;
+  const names = Object.keys(value);
+  const named = names.length === 1 ? union.branches.findIndex((branch) => nameOf(branch) === names[0]) : -1;
+  if (named >= 0) return { index: named, value: value[names[0]!] };
+  const known = union.branches.map((branch) =>
+    branch.kind === "record" ? givenFields(branch, value).length : -1
+  );
+  const most = known.reduce((a, b) => Math.max(a, b), -1);
+  return most < 0 ? undefined : { index: known.indexOf(most), value };
+}
+
+/** Whether a value of the branch at `index` is read as that without the name of the branch. */
+export function isPlain(union: UnionType, index: number, value: unknown): boolean {
+  const [first, second] = choicesOf(union, value);
+  return first !== undefined && second === undefined && first.index === index && first.value === value;
+}
+
+/** Whether {@link isPlain} holds for all values of a branch; false where that depends on the value. */
+export function isAlwaysPlain(union: UnionType, index: number): boolean {
+  const branch = union.branches[index]!;
+  if (branch.kind === "map") return false;
+  if (branch.kind === "record") {
+    const { fields } = branch;
+    const looksNamed = fields.length === 1 && union.branches.some((one) => nameOf(one) === fields[0]!.name);
+    return !looksNamed && isPlain(union, index, Object.fromEntries(fields.map(({ name }) => [name, null])));
+  }
+  // Only numbers and strings can be of two types.
+  const isShared = (type: AvroType) => !["null", "boolean", "array", "map", "record"].includes(type.kind);
+  return !isShared(branch) || union.branches.filter(isShared).length === 1;
+}
+
+/** The default of a field names no branch: the first that it fits is meant. */
+export function defaultChoice(union: UnionType, value: unknown): Choice {
+  return { index: union.branches.findIndex((branch) => isValidDefault(branch, value)), value };
+}
+
+/** Whether a value looks like the type. Nested values are checked when it is encoded. */
+function mayBe(type: AvroType, value: unknown): boolean {
+  switch (type.kind) {
+    case "array":
+      return Array.isArray(value);
+    case "map":
+      return isFields(value);
+    case "record":
+      return isFields(value) && givenFields(type, value).length === Object.keys(value).length &&
+        type.fields.every((field) => field.default !== undefined || Object.hasOwn(value, field.name));
+    case "union":
+      return false;
+    default:
+      return storedOf(type, value) !== undefined;
+  }
+}
+
+export function givenFields(type: RecordType, value: object): readonly Field[] {
+  return type.fields.filter(({ name }) => Object.hasOwn(value, name));
+}

@@ -1,0 +1,106 @@
+/**
+ * Converts options between text and descriptors. A schema's text has names and values; in a descriptor options are
+ * fields of a message, and custom options are extensions of it.
+ */
+
+import { clone, type Message, type Registry } from "@bufbuild/protobuf";
+import { mergeFromText, toText } from "@bufbuild/protobuf/txtpb";
+import {
+  type DescriptorProto,
+  type EnumDescriptorProto,
+  type FileDescriptorProto,
+  FileDescriptorProtoSchema,
+  type UninterpretedOption,
+} from "@bufbuild/protobuf/wkt";
+
+import { candidatesFor, inScope } from "../names.ts";
+import { DESCRIPTORS, parseTextOptions, setOptions } from "./option_parser.ts";
+import { Tokens } from "./tokens.ts";
+
+interface Options extends Message {
+  uninterpretedOption: UninterpretedOption[];
+  mapEntry?: boolean;
+}
+
+/** An element with options, and its scope. */
+interface Holder {
+  readonly scope: string;
+  readonly of: Message & { options?: Options | undefined } & Partial<Pick<DescriptorProto, "extension">>;
+}
+
+/** Adds the interpreted options to a schema, except undeclared ones. The text stays as well. */
+export function interpretOptions(file: FileDescriptorProto, registry: Registry): void {
+  for (const { scope, of: { options } } of holdersIn(file)) {
+    if (options === undefined) continue;
+    for (const option of options.uninterpretedOption) {
+      const text = textOf(option, scope, registry);
+      try {
+        if (text !== null) {
+          mergeFromText(DESCRIPTORS.getMessage(options.$typeName)!, options, text, { registry });
+        }
+      } catch {
+        // The registry that wrote the schema may know more options than this one.
+      }
+    }
+  }
+}
+
+/** An option in the text format of Protobuf; null where an extension is not declared. */
+function textOf(
+  { name, identifierValue }: UninterpretedOption,
+  scope: string,
+  declared: Registry,
+): string | null {
+  const parts: string[] = [];
+  for (const { namePart, isExtension } of name) {
+    const whole = [...candidatesFor(scope, namePart)].find((each) =>
+      declared.getExtension(each) !== undefined
+    );
+    if (isExtension && whole === undefined) return null;
+    parts.push(isExtension ? `[${whole}]` : namePart);
+  }
+  return `${parts.join(" { ")}: ${identifierValue}${" }".repeat(parts.length - 1)}`;
+}
+
+/** A copy of a schema with interpreted options only, as in the descriptors of other programs. */
+export function withMeaning(file: FileDescriptorProto, declared: Registry): FileDescriptorProto {
+  const copy = clone(FileDescriptorProtoSchema, file);
+  for (const { of } of holdersIn(copy)) setOptions(of, of.options?.uninterpretedOption ?? []);
+  interpretOptions(copy, declared);
+  for (const { of } of holdersIn(copy)) if (of.options !== undefined) of.options.uninterpretedOption = [];
+  return copy;
+}
+
+/** Writes the options of a descriptor as those of a schema's text, in place. */
+export function writeOptions(file: FileDescriptorProto, declared: Registry): void {
+  for (const { of } of holdersIn(file)) {
+    if (of.options === undefined) continue;
+    const { mapEntry: _, ...rest } = of.options;
+    const text = toText(DESCRIPTORS.getMessage(of.options.$typeName)!, rest as Options, {
+      registry: declared,
+    });
+    setOptions(of, parseTextOptions(new Tokens(text)));
+  }
+}
+
+/** All that can have options, from the file to the values of its enums. */
+export function* holdersIn(file: FileDescriptorProto): Iterable<Holder> {
+  const scope = file.package;
+  yield { scope, of: file };
+  for (const message of file.messageType) yield* holdersInMessage(scope, message);
+  for (const type of file.enumType) yield* holdersInEnum(scope, type);
+  for (const of of file.extension) yield { scope, of };
+  for (const service of file.service) for (const of of [service, ...service.method]) yield { scope, of };
+}
+
+function* holdersInMessage(outer: string, message: DescriptorProto): Iterable<Holder> {
+  const scope = inScope(outer, message.name);
+  const { field, oneofDecl, extensionRange, extension } = message;
+  for (const of of [message, ...field, ...oneofDecl, ...extensionRange, ...extension]) yield { scope, of };
+  for (const nested of message.nestedType) yield* holdersInMessage(scope, nested);
+  for (const type of message.enumType) yield* holdersInEnum(scope, type);
+}
+
+function* holdersInEnum(scope: string, type: EnumDescriptorProto): Iterable<Holder> {
+  for (const of of [type, ...type.value]) yield { scope, of };
+}

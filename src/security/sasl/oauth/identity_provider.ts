@@ -1,0 +1,61 @@
+/** Requests to an identity provider over HTTP: for a token, or for the keys that verify tokens. */
+
+import { messageOf } from "../../../core/errors.ts";
+import type { HttpCredentials } from "../../../platform/http.ts";
+import type { Platform } from "../../../platform/platform.ts";
+import type { JaasEntry } from "../jaas.ts";
+
+const ANSWER_MS = 10_000;
+
+export interface ProviderQuestion {
+  readonly url: string;
+  /** What is requested, for error messages: "a token". */
+  readonly wanted: string;
+  readonly maxBytes: number;
+  /** Method, headers and body, unless it is a plain GET. */
+  readonly request?: RequestInit;
+  /** The JAAS entry whose `ssl.*` options configure the trust, as in Kafka; null for the runtime's authorities. */
+  readonly jaas?: JaasEntry | null;
+}
+
+/** Resolves with the response body. Rejects with an `Error` that names the URL and the problem. */
+export async function askProvider(
+  { url, wanted, maxBytes, request = {}, jaas = null }: ProviderQuestion,
+  { http, timers, disk }: Pick<Platform, "http" | "timers" | "disk">,
+): Promise<string> {
+  if (http === undefined) throw new Error("HTTP is not supported on this platform");
+  const abort = new AbortController();
+  const timer = timers.after(ANSWER_MS, () => abort.abort(new Error(`no response within ${ANSWER_MS} ms`)));
+  try {
+    const response = await http.fetch(
+      new Request(url, { ...request, signal: abort.signal, redirect: "error" }),
+      await credentialsOf(jaas, disk),
+    );
+    if (!response.ok) throw new Error(`it responded with status ${response.status}`);
+    let text = "";
+    const decoder = new TextDecoder();
+    for await (const bytes of response.body ?? []) {
+      text += decoder.decode(bytes, { stream: true });
+      if (text.length > maxBytes) throw new Error(`its response exceeds ${maxBytes} bytes`);
+    }
+    return text;
+  } catch (error) {
+    throw new Error(`failed to get ${wanted} from ${url}: ${messageOf(error)}`);
+  } finally {
+    timer.cancel();
+  }
+}
+
+/** The key store and trust store of a JAAS entry. Rejects with `UsageError`. */
+async function credentialsOf(
+  jaas: JaasEntry | null,
+  disk: Pick<Platform["disk"], "readFile">,
+): Promise<HttpCredentials | null> {
+  const { options } = jaas ?? {};
+  if (options === undefined || ![...options.keys()].some((name) => name.startsWith("ssl."))) return null;
+  const { tlsStores } = await import("../../ssl_configs.ts");
+  return await tlsStores({
+    get: (name) => (options.get(name) ?? (name.endsWith(".type") ? "JKS" : null)) as never,
+    readFile: (path) => disk.readFile(path),
+  });
+}

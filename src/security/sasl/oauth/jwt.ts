@@ -1,0 +1,168 @@
+/**
+ * Verifies tokens of an identity provider: JSON Web Tokens with their signature, issuer, audience and times (KIP-768,
+ * KIP-1258). The keys come from the provider's JWKS and are fetched again regularly, and for an unknown key.
+ */
+
+import type { JSONWebKeySet, JWTPayload, JWTVerifyOptions } from "jose";
+import { messageOf } from "../../../core/errors.ts";
+import type { Clock } from "../../../platform/platform.ts";
+import type { SaslLogin } from "../exchange.ts";
+import type { CheckToken } from "./oauth_bearer.ts";
+
+/** The required claims of a token. */
+export interface TokenRules {
+  /** The accepted audiences; any when empty. */
+  readonly audiences: readonly string[];
+  /** Null for any. */
+  readonly issuer: string | null;
+  readonly clockSkewSeconds: number;
+  /** The claim with the principal's name. */
+  readonly subjectClaim: string;
+}
+
+/** The source of the keys, and how often they are fetched. */
+export interface KeySource {
+  /** Resolves with the text of the JWKS. */
+  readonly fetch: () => Promise<string>;
+  readonly clock: Pick<Clock, "monotonicMs" | "wallMs">;
+  readonly refreshMs: number;
+  /**
+   * The back-off after the first failure; it doubles up to `maxBackoffMs`, which is also the interval after a
+   * success.
+   */
+  readonly backoffMs: number;
+  readonly maxBackoffMs: number;
+}
+
+/** Only asymmetric signatures: with others, public keys would be enough to forge a token. */
+const ALGORITHMS = [
+  ...["RS256", "RS384", "RS512", "PS256", "PS384", "PS512"],
+  ...["ES256", "ES384", "ES512", "EdDSA", "Ed25519"],
+];
+
+/** Verifies tokens with the keys of their issuer. */
+export function signedTokens(rules: TokenRules, source: KeySource): CheckToken {
+  const keys = new Keys(source);
+  return async (token) => {
+    const { errors } = await import("jose");
+    const options: JWTVerifyOptions = {
+      algorithms: ALGORITHMS,
+      clockTolerance: rules.clockSkewSeconds,
+      currentDate: new Date(source.clock.wallMs()),
+      requiredClaims: ["exp", "iat", rules.subjectClaim],
+      ...(rules.audiences.length === 0 ? {} : { audience: [...rules.audiences] }),
+      ...(rules.issuer === null ? {} : { issuer: rules.issuer }),
+    };
+    const verify = async (set: JSONWebKeySet) => {
+      return loginOf(await claimsOf(token, set, options), rules.subjectClaim);
+    };
+    try {
+      return await verify(await keys.get());
+    } catch (error) {
+      // The provider may have new keys.
+      if (!(error instanceof errors.JWKSNoMatchingKey) || !keys.mayFetch) throw error;
+      return await verify(await keys.fetch());
+    }
+  };
+}
+
+/** The claims of a token that is signed with one of the keys: the one that it names, or any when it names none. */
+async function claimsOf(token: string, set: JSONWebKeySet, options: JWTVerifyOptions): Promise<JWTPayload> {
+  const { createLocalJWKSet, errors, jwtVerify } = await import("jose");
+  try {
+    return (await jwtVerify(token, createLocalJWKSet(set), options)).payload;
+  } catch (error) {
+    if (!(error instanceof errors.JWKSMultipleMatchingKeys)) throw error;
+    let failure: unknown = error;
+    for await (const key of error) {
+      try {
+        return (await jwtVerify(token, key, options)).payload;
+      } catch (one) {
+        if (!(one instanceof errors.JWSSignatureVerificationFailed)) throw one;
+        failure = one;
+      }
+    }
+    throw failure;
+  }
+}
+
+/**
+ * Accepts tokens without a signature, as Kafka does for tests (KIP-255): everybody can make one. `allowedSkewMs` is
+ * the accepted difference between clocks.
+ */
+export function unsecuredTokens(
+  rules: { readonly subjectClaim: string; readonly allowedSkewMs: number },
+  clock: Pick<Clock, "wallMs">,
+): CheckToken {
+  return async (token) => {
+    const { decodeJwt, decodeProtectedHeader } = await import("jose");
+    const payload = decodeJwt(token);
+    const isUnsigned = decodeProtectedHeader(token).alg === "none" && token.endsWith(".");
+    if (!isUnsigned) throw new Error("it is signed, but this listener has no keys to verify it");
+    const nowMs = clock.wallMs();
+    if (!((payload.exp ?? 0) * 1000 + rules.allowedSkewMs > nowMs)) throw new Error("it has expired");
+    if ((payload.iat ?? 0) * 1000 - rules.allowedSkewMs > nowMs) throw new Error("it is not valid yet");
+    return loginOf(payload, rules.subjectClaim);
+  };
+}
+
+function loginOf(payload: JWTPayload, subjectClaim: string): SaslLogin {
+  const name = payload[subjectClaim];
+  if (typeof name !== "string" || name.trim() === "") {
+    throw new Error(`its claim "${subjectClaim}" is missing or empty`);
+  }
+  return { principal: { type: "User", name }, expiresAtMs: Math.floor(payload.exp! * 1000) };
+}
+
+/** The cached keys. */
+class Keys {
+  readonly #source: KeySource;
+  #set: JSONWebKeySet | null = null;
+  #askedMs = -Infinity;
+  #waitMs = 0;
+  #fetching: Promise<JSONWebKeySet> | null = null;
+
+  constructor(source: KeySource) {
+    this.#source = source;
+  }
+
+  /** Whether enough time has passed since the last fetch: tokens with invented keys must not cause a fetch each. */
+  get mayFetch(): boolean {
+    return this.#source.clock.monotonicMs() - this.#askedMs >= this.#waitMs;
+  }
+
+  /** While the provider does not respond, the old keys stay in use. */
+  async get(): Promise<JSONWebKeySet> {
+    const { clock, refreshMs } = this.#source;
+    const known = this.#set;
+    if (known !== null && (clock.monotonicMs() - this.#askedMs < refreshMs || !this.mayFetch)) return known;
+    return await this.fetch().catch((error) => {
+      if (known === null) throw error;
+      return known;
+    });
+  }
+
+  fetch(): Promise<JSONWebKeySet> {
+    if (this.#fetching !== null) return this.#fetching;
+    if (!this.mayFetch) return Promise.reject(new Error("the identity provider's keys are unavailable"));
+    this.#askedMs = this.#source.clock.monotonicMs();
+    this.#fetching = this.#source.fetch()
+      .then((text) => {
+        this.#waitMs = this.#source.maxBackoffMs;
+        return this.#set = parseKeys(text);
+      })
+      .catch((error) => {
+        const { backoffMs, maxBackoffMs } = this.#source;
+        this.#waitMs = Math.min(Math.max(backoffMs, this.#waitMs * 2), maxBackoffMs);
+        throw new Error(`fetch the identity provider's keys: ${messageOf(error)}`);
+      })
+      .finally(() => this.#fetching = null);
+    return this.#fetching;
+  }
+}
+
+function parseKeys(text: string): JSONWebKeySet {
+  const set = JSON.parse(text);
+  if (!Array.isArray(set?.keys)) throw new Error('the response has no "keys"');
+  return set;
+}

@@ -1,0 +1,148 @@
+/**
+ * The client side of OAUTHBEARER: a token from the identity provider (client credentials, RFC 6749), from a file, or,
+ * for tests, an unsigned one. Options and configs have Kafka's names (KIP-255, KIP-768).
+ */
+
+import { encodeUtf8 } from "../../../core/bytes/bytes.ts";
+import { pathOfFileUrl } from "../../../core/text/file_url.ts";
+import { savedText } from "../../../core/text/text_file.ts";
+import type { Address } from "../../../platform/network/network.ts";
+import type { Platform } from "../../../platform/platform.ts";
+import type { ClientLogin } from "../client_login.ts";
+import { askProvider } from "./identity_provider.ts";
+import type { JaasEntry } from "../jaas.ts";
+import { toBase64 } from "../scram/scram_messages.ts";
+
+/** The source of tokens. */
+export interface TokenSettings {
+  /** `sasl.oauthbearer.token.endpoint.url`: https:, http: or file: */
+  readonly url: string | null;
+  readonly clientId: string | null;
+  readonly clientSecret: string | null;
+  readonly scope: string | null;
+}
+
+const MAX_ANSWER_BYTES = 64 * 1024;
+/** The part of its lifetime after which a token is renewed. */
+const RENEWED_AFTER = 0.8;
+/** How long the old one stays in use after an attempt that failed, in milliseconds, unless it expires. */
+const RETRY_MS = 10_000;
+
+/** Null when the settings have no source of tokens. */
+export function oauthLogin(
+  settings: TokenSettings,
+  jaas: JaasEntry | null,
+  platform: Platform,
+): ClientLogin | null {
+  const retrieve = retrieverOf(settings, jaas, platform);
+  return retrieve === null ? null : bearerLogin(retrieve, platform);
+}
+
+/** Logs in with the tokens of `retrieve`. A JWT is reused for most of its lifetime, other tokens for one login. */
+export function bearerLogin(
+  retrieve: (server: Address | undefined) => Promise<string> | string,
+  platform: Pick<Platform, "clock">,
+): ClientLogin {
+  let token = "";
+  let [renewMs, endMs] = [-Infinity, -Infinity];
+  const renew = async (nowMs: number, server: Address | undefined) => {
+    const answer = (await retrieve(server)).trim();
+    if (!/^[-_~+/.a-zA-Z0-9]+=*$/.test(answer)) throw new Error("the token is malformed");
+    token = answer;
+    endMs = endOf(token);
+    renewMs = nowMs + (endMs - nowMs) * RENEWED_AFTER;
+  };
+  const current = async (server: Address | undefined) => {
+    const nowMs = platform.clock.wallMs();
+    if (nowMs < renewMs) return token;
+    try {
+      await renew(nowMs, server);
+    } catch (error) {
+      if (nowMs >= endMs) throw error;
+      renewMs = Math.min(nowMs + RETRY_MS, endMs);
+    }
+    return token;
+  };
+  return {
+    mechanism: "OAUTHBEARER",
+    begin: (server) => ({
+      async step(said) {
+        if (said === null) return encodeUtf8(`n,,\x01auth=Bearer ${await current(server)}\x01\x01`);
+        // The server explains why it refuses the token and expects a confirmation (RFC 7628).
+        return said.length === 0 ? null : new Uint8Array([1]);
+      },
+    }),
+  };
+}
+
+function retrieverOf(
+  { url, clientId, clientSecret, scope }: TokenSettings,
+  jaas: JaasEntry | null,
+  platform: Platform,
+): (() => Promise<string> | string) | null {
+  const unsecured = jaas?.options.get("unsecuredLoginStringClaim_sub");
+  if (unsecured !== undefined) return () => unsignedToken(unsecured, platform.clock.wallMs());
+  if (url === null) return null;
+  if (url.startsWith("file:")) {
+    const file = pathOfFileUrl(url);
+    return () => savedText(file, platform.disk.readFile(file));
+  }
+  const id = clientId ?? jaas?.options.get("clientId");
+  const secret = clientSecret ?? jaas?.options.get("clientSecret");
+  if (id === undefined || secret === undefined) return null;
+  const asked = scope ?? jaas?.options.get("scope") ?? null;
+  return () => fetchToken(url, { id, secret, scope: asked, jaas }, platform);
+}
+
+async function fetchToken(
+  url: string,
+  client: {
+    readonly id: string;
+    readonly secret: string;
+    readonly scope: string | null;
+    readonly jaas: JaasEntry | null;
+  },
+  platform: Platform,
+): Promise<string> {
+  const body = new URLSearchParams({ grant_type: "client_credentials" });
+  if (client.scope !== null) body.set("scope", client.scope);
+  const headers = {
+    accept: "application/json",
+    authorization: `Basic ${toBase64(encodeUtf8(`${client.id}:${client.secret}`))}`,
+  };
+  const request = { method: "POST", body, headers };
+  const text = await askProvider(
+    { url, wanted: "a token", maxBytes: MAX_ANSWER_BYTES, request, jaas: client.jaas },
+    platform,
+  );
+  const token = tokenIn(text);
+  if (typeof token !== "string") throw new Error(`the response from ${url} has no access_token`);
+  return token;
+}
+
+function tokenIn(answer: string): unknown {
+  try {
+    return JSON.parse(answer)?.access_token;
+  } catch {
+    return undefined;
+  }
+}
+
+/** When a token expires, in Unix milliseconds; 0 when it does not say. */
+function endOf(token: string): number {
+  try {
+    const claims = token.split(".")[1]!.replaceAll("-", "+").replaceAll("_", "/");
+    return Number(JSON.parse(atob(claims)).exp) * 1000 || 0;
+  } catch {
+    return 0;
+  }
+}
+
+const UNSIGNED_SECONDS = 3_600;
+
+function unsignedToken(sub: string, nowMs: number): string {
+  const part = (value: object) =>
+    toBase64(encodeUtf8(JSON.stringify(value))).replaceAll("+", "-").replaceAll("/", "_").replaceAll("=", "");
+  const iat = Math.floor(nowMs / 1000);
+  return `${part({ alg: "none" })}.${part({ sub, iat, exp: iat + UNSIGNED_SECONDS })}.`;
+}

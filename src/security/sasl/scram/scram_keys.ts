@@ -1,0 +1,105 @@
+/**
+ * The keys of SCRAM (RFC 5802, RFC 7677). A server stores two of them and the salt, none of which reveals the
+ * password. The salted password is slow to compute on purpose, so another thread does it.
+ */
+
+import { createHash, createHmac, pbkdf2, pbkdf2Sync, timingSafeEqual } from "node:crypto";
+import { encodeUtf8 } from "../../../core/bytes/bytes.ts";
+
+/** Kafka's ids of the mechanisms, as in UserScramCredentialRecord. */
+const ScramType = { SHA_256: 1, SHA_512: 2 } as const;
+
+/** A mechanism of the SCRAM family. */
+export interface ScramMechanism {
+  readonly name: "SCRAM-SHA-256" | "SCRAM-SHA-512";
+  readonly type: number;
+  readonly hash: "sha256" | "sha512";
+  readonly keyBytes: number;
+}
+
+export const SCRAM_MECHANISMS: readonly ScramMechanism[] = [
+  { name: "SCRAM-SHA-256", type: ScramType.SHA_256, hash: "sha256", keyBytes: 32 },
+  { name: "SCRAM-SHA-512", type: ScramType.SHA_512, hash: "sha512", keyBytes: 64 },
+];
+
+/** The least and the most iterations that Kafka accepts, and the default. */
+export const MIN_ITERATIONS = 4_096;
+export const MAX_ITERATIONS = 16_384;
+export const DEFAULT_ITERATIONS = MIN_ITERATIONS;
+export const SALT_BYTES = 20;
+
+/** A stored SCRAM credential. */
+export interface ScramCredential {
+  readonly salt: Uint8Array;
+  readonly storedKey: Uint8Array;
+  readonly serverKey: Uint8Array;
+  readonly iterations: number;
+}
+
+export function scramMechanism(name: string): ScramMechanism | undefined {
+  return SCRAM_MECHANISMS.find((one) => one.name === name);
+}
+
+export function scramMechanismOfType(type: number): ScramMechanism | undefined {
+  return SCRAM_MECHANISMS.find((one) => one.type === type);
+}
+
+/** Hi(password, salt, iterations). As in Kafka, the password's bytes are used without SASLprep. */
+export function saltPassword(
+  { hash, keyBytes }: ScramMechanism,
+  password: string,
+  { salt, iterations }: Pick<ScramCredential, "salt" | "iterations">,
+): Promise<Uint8Array> {
+  return new Promise((resolve, reject) => {
+    pbkdf2(encodeUtf8(password), salt, iterations, keyBytes, hash, (error, key) => {
+      if (error === null) resolve(new Uint8Array(key));
+      else reject(error);
+    });
+  });
+}
+
+/** {@link saltPassword} on this thread, for the start of a cluster, when nothing else is waiting. */
+export function saltPasswordNow(
+  { hash, keyBytes }: ScramMechanism,
+  password: string,
+  { salt, iterations }: Pick<ScramCredential, "salt" | "iterations">,
+): Uint8Array {
+  return new Uint8Array(pbkdf2Sync(encodeUtf8(password), salt, iterations, keyBytes, hash));
+}
+
+export function hmac({ hash }: ScramMechanism, key: Uint8Array, text: string): Uint8Array {
+  return createHmac(hash, key).update(text).digest();
+}
+
+/** The key with which a client proves that it knows the password. */
+export function clientKeyOf(mechanism: ScramMechanism, saltedPassword: Uint8Array): Uint8Array {
+  return hmac(mechanism, saltedPassword, "Client Key");
+}
+
+export function storedKeyOf({ hash }: ScramMechanism, clientKey: Uint8Array): Uint8Array {
+  return createHash(hash).update(clientKey).digest();
+}
+
+/** The credential that a server stores for a salted password. */
+export function credentialOf(
+  mechanism: ScramMechanism,
+  saltedPassword: Uint8Array,
+  { salt, iterations }: Pick<ScramCredential, "salt" | "iterations">,
+): ScramCredential {
+  return {
+    salt,
+    iterations,
+    storedKey: storedKeyOf(mechanism, clientKeyOf(mechanism, saltedPassword)),
+    serverKey: hmac(mechanism, saltedPassword, "Server Key"),
+  };
+}
+
+/** Both must have the same length. */
+export function xor(one: Uint8Array, other: Uint8Array): Uint8Array {
+  return one.map((byte, index) => byte ^ (other[index] ?? 0));
+}
+
+/** Compares bytes in constant time. */
+export function isSameKey(one: Uint8Array, other: Uint8Array): boolean {
+  return one.length === other.length && timingSafeEqual(one, other);
+}

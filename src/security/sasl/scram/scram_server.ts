@@ -1,0 +1,102 @@
+/** The server side of SCRAM-SHA-256 and -512 (RFC 5802), with Kafka's extension for delegation tokens (KIP-48). */
+
+import { encodeUtf8 } from "../../../core/bytes/bytes.ts";
+import type { Principal } from "../../principal.ts";
+import { refused, type SaslExchange, type SaslStep } from "../exchange.ts";
+import {
+  hmac,
+  isSameKey,
+  type ScramCredential,
+  type ScramMechanism,
+  storedKeyOf,
+  xor,
+} from "./scram_keys.ts";
+import { type ClientFirst, parseClientFinal, parseClientFirst, toBase64 } from "./scram_messages.ts";
+
+/** The account that a client logs in to. */
+export interface ScramAccount {
+  readonly principal: Principal;
+  readonly credential: ScramCredential;
+  /** When it expires, in Unix milliseconds; null for never. */
+  readonly expiresAtMs: number | null;
+  /** Whether the account does not exist: then every proof fails, except for that of {@link peer}. */
+  readonly isMadeUp: boolean;
+  /** A second valid password, with the same salt and iterations. */
+  readonly peer?: ScramCredential;
+}
+
+/** Finds accounts. Unknown names get a fictitious one, so that clients cannot find out which users exist. */
+export type FindAccount = (
+  name: string,
+  options: { readonly isToken: boolean },
+) => ScramAccount | Promise<ScramAccount>;
+
+/** Characters of a nonce; Kafka's has as many bits. */
+const NONCE_BYTES = 18;
+const utf8 = new TextDecoder("utf-8", { ignoreBOM: true });
+
+/** The state of the exchange before the client's proof. */
+interface Challenge {
+  readonly account: ScramAccount;
+  readonly nonce: string;
+  /** The first two messages, as the proof covers them. */
+  readonly said: string;
+}
+
+export function scramExchange(
+  mechanism: ScramMechanism,
+  find: FindAccount,
+  randomBytes: (length: number) => Uint8Array,
+): SaslExchange {
+  const invalid = (reason: string) =>
+    refused(
+      `Authentication failed during authentication due to invalid credentials with SASL mechanism ${mechanism.name}`,
+      reason,
+    );
+  let challenge: Challenge | null = null;
+
+  const ask = (first: ClientFirst, account: ScramAccount): SaslStep => {
+    if (first.actAs !== "" && first.actAs !== first.user) {
+      return refused(
+        "Authentication failed: Client requested an authorization id that is different from username",
+      );
+    }
+    const { salt, iterations } = account.credential;
+    const nonce = `${first.nonce}${toBase64(randomBytes(NONCE_BYTES))}`;
+    const serverFirst = `r=${nonce},s=${toBase64(salt)},i=${iterations}`;
+    challenge = { account, nonce, said: `${first.bare},${serverFirst}` };
+    return { type: "challenge", token: encodeUtf8(serverFirst) };
+  };
+
+  const decide = (text: string, { account, nonce, said }: Challenge): SaslStep => {
+    const final = parseClientFinal(text);
+    if (final === null) return invalid("its last SCRAM message is malformed");
+    // librdkafka up to 2.1 repeats its own nonce in front. The proof covers this server's messages in either case.
+    if (!final.nonce.endsWith(nonce)) return invalid("its last SCRAM message belongs to another login");
+    const covered = `${said},${final.withoutProof}`;
+    const isProven = ({ storedKey }: ScramCredential) => {
+      const clientKey = xor(final.proof, hmac(mechanism, storedKey, covered));
+      return isSameKey(storedKeyOf(mechanism, clientKey), storedKey);
+    };
+    const { credential, peer, isMadeUp, principal } = account;
+    const isPeer = peer !== undefined && isProven(peer);
+    const isRight = isProven(credential);
+    if (!isPeer && isMadeUp) return invalid("there is no such user");
+    if (!isPeer && !isRight) return invalid(`wrong password of user ${JSON.stringify(principal.name)}`);
+    const signature = toBase64(hmac(mechanism, (isPeer ? peer : credential).serverKey, covered));
+    const login = { principal: account.principal, expiresAtMs: account.expiresAtMs };
+    return { type: "accepted", token: encodeUtf8(`v=${signature}`), login };
+  };
+
+  return {
+    step(token) {
+      const text = utf8.decode(token);
+      if (challenge !== null) return decide(text, challenge);
+      const first = parseClientFirst(text);
+      if (first === null) return invalid("its first SCRAM message is malformed");
+      const isToken = first.extensions.get("tokenauth")?.toLowerCase() === "true";
+      const account = find(first.user, { isToken });
+      return account instanceof Promise ? account.then((found) => ask(first, found)) : ask(first, account);
+    },
+  };
+}

@@ -1,0 +1,122 @@
+/**
+ * Checks permissions: `access.allows(context, TopicRight.READ, name)`. Without an authorizer everybody may do
+ * everything, and a check costs one comparison. Refusals are logged, one line each, up to a rate limit.
+ */
+
+import type { BrokerConfig } from "../../config/broker_config.ts";
+import { BoundedLog } from "../../core/bounded_log.ts";
+import type { Logger } from "../../core/logger.ts";
+import type { Clock } from "../../platform/platform.ts";
+import { ErrorCode } from "../../protocol/error_codes.ts";
+import type { RequestError } from "../../protocol/refusals.ts";
+import { type AclMap, Authorizer, type AuthorizerRules, type Client } from "../../security/acl/authorizer.ts";
+import { AclOperation, CLUSTER_NAME, nameOf, ResourceType } from "../../security/acl/names.ts";
+import { ClusterRight, operationsOf, type Right, rightTo } from "../../security/acl/rights.ts";
+import { NODE, principalText } from "../../security/principal.ts";
+import type { Guard } from "../handlers.ts";
+
+/** The client whose permission is checked: the context of a request, or the sender of an HTTP request. */
+export interface Asker {
+  readonly connection: Client;
+}
+
+/** The value of the authorized operations field when the client did not request it (KIP-430). */
+export const OPERATIONS_NOT_ASKED = -2147483648;
+const MAX_REFUSALS_PER_SECOND = 10;
+const NO_BASIS: readonly unknown[] = [];
+
+const CLUSTER_REFUSAL: RequestError = {
+  errorCode: ErrorCode.CLUSTER_AUTHORIZATION_FAILED,
+  errorMessage: "Cluster authorization failed.",
+};
+
+/** The rules of the configured authorizer; null when there is none, so that everybody may do everything. */
+function rulesOf(config: BrokerConfig): AuthorizerRules | null {
+  if (config.get("authorizer.class.name") === "") return null;
+  const superUsers = config.get("super.users").split(";").map((one) => one.trim()).filter((one) =>
+    one !== ""
+  );
+  return { superUsers: new Set(superUsers), allowsUnruled: config.get("allow.everyone.if.no.acl.found") };
+}
+
+export class Access {
+  readonly #authorizer: Authorizer | null;
+  readonly #refusals: BoundedLog;
+
+  constructor(
+    config: BrokerConfig,
+    { logger, clock }: { readonly logger: Logger; readonly clock: Pick<Clock, "monotonicMs"> },
+  ) {
+    const rules = rulesOf(config);
+    this.#authorizer = rules === null ? null : new Authorizer(rules);
+    const nowMs = () => clock.monotonicMs();
+    this.#refusals = new BoundedLog(logger, nowMs, { maxPerSecond: MAX_REFUSALS_PER_SECOND });
+  }
+
+  /** Whether an authorizer is configured. */
+  get isRestricted(): boolean {
+    return this.#authorizer !== null;
+  }
+
+  /** Applies the ACLs of a metadata image. */
+  useAcls(acls: AclMap): void {
+    this.#authorizer?.useAcls(acls);
+  }
+
+  /** The objects that decisions about a client depend on; callers may cache a decision while these are the same. */
+  basisOf({ connection }: Asker): readonly unknown[] {
+    return this.#authorizer === null
+      ? NO_BASIS
+      : [this.#authorizer.acls, connection.principal, connection.remote.host];
+  }
+
+  /** Whether a client has a right on a resource, by default on the cluster; a refusal is logged. */
+  allows(asker: Asker, right: Right, name = CLUSTER_NAME): boolean {
+    if (this.#authorizer === null || this.has(asker, right, name)) return true;
+    this.#report(asker.connection, right, name);
+    return false;
+  }
+
+  /** Like {@link allows}, but logs nothing. Use it to filter names, and when another permission is also sufficient. */
+  has({ connection }: Asker, right: Right, name = CLUSTER_NAME): boolean {
+    return this.#authorizer === null || connection.principal === NODE ||
+      this.#authorizer.allows(connection, right, name);
+  }
+
+  /** Whether a client has a right on any resource. */
+  hasAny({ connection }: Asker, right: Right): boolean {
+    return this.#authorizer === null || connection.principal === NODE ||
+      this.#authorizer.allowsAny(connection, right);
+  }
+
+  /** The operations that a client may do on a resource, one bit each (KIP-430). */
+  operations(asker: Asker, resourceType: number, name = CLUSTER_NAME): number {
+    let bits = 0;
+    for (const operation of operationsOf[resourceType] ?? []) {
+      if (this.has(asker, rightTo(operation, resourceType), name)) bits |= 1 << operation;
+    }
+    return bits;
+  }
+
+  /** For {@link handler}: refuses clients that have neither this right on the cluster nor one of `others`. */
+  onCluster(right: Right, ...others: readonly Right[]): Guard {
+    return (context) => {
+      const mayAsk = others.some((other) => this.has(context, other)) || this.allows(context, right);
+      return mayAsk ? null : CLUSTER_REFUSAL;
+    };
+  }
+
+  #report({ principal, remote }: Client, { operation, resourceType }: Right, name: string): void {
+    this.#refusals.write("info", "denied an unauthorized request", {
+      client: principalText(principal),
+      host: remote.host,
+      operation: nameOf(AclOperation, operation),
+      resource: `${nameOf(ResourceType, resourceType)}:${name}`,
+    });
+  }
+}
+
+/** The operations that the client may do on the cluster; nothing for a client that may not describe the cluster. */
+export function clusterOperations(access: Access, asker: Asker): number {
+  return access.allows(asker, ClusterRight.DESCRIBE) ? access.operations(asker, ResourceType.CLUSTER) : 0;
+}

@@ -1,0 +1,53 @@
+/** Permissions to see and change the configs of a resource, for DescribeConfigs and both APIs that alter configs. */
+
+import { ErrorCode } from "../../protocol/error_codes.ts";
+import { ClusterRight, GroupRight, type Right, TopicRight } from "../../security/acl/rights.ts";
+import type { Access, Asker } from "./access.ts";
+
+type Operation = "DESCRIBE_CONFIGS" | "ALTER_CONFIGS";
+
+/** The authorization error. */
+interface ConfigsError {
+  readonly errorCode: number;
+  /** Kafka's exact message, which scripts match. */
+  readonly errorMessage: string;
+}
+
+interface Need {
+  readonly rights: Readonly<Record<Operation, Right>>;
+  readonly error: ConfigsError;
+  /** Whether the permission is needed on the named resource; otherwise on the cluster. */
+  readonly isNamed: boolean;
+}
+
+function failed(errorCode: number, what: string): ConfigsError {
+  return { errorCode, errorMessage: `${what} authorization failed.` };
+}
+
+const onCluster: Need = {
+  rights: ClusterRight,
+  error: failed(ErrorCode.CLUSTER_AUTHORIZATION_FAILED, "Cluster"),
+  isNamed: false,
+};
+
+/** By the protocol's type of the resource: topic, broker, broker logger, client metrics, group. */
+const needs: Readonly<Record<number, Need>> = {
+  2: { rights: TopicRight, error: failed(ErrorCode.TOPIC_AUTHORIZATION_FAILED, "Topic"), isNamed: true },
+  4: onCluster,
+  8: onCluster,
+  16: onCluster,
+  32: { rights: GroupRight, error: failed(ErrorCode.GROUP_AUTHORIZATION_FAILED, "Group"), isNamed: true },
+};
+
+/** The error for a client that lacks the permission; null when it has it. */
+export function configsError(
+  access: Access,
+  asker: Asker,
+  resource: { readonly resourceType: number; readonly resourceName: string; readonly operation: Operation },
+): ConfigsError | null {
+  const need = needs[resource.resourceType];
+  if (need === undefined) return null;
+  const right = need.rights[resource.operation];
+  const name = need.isNamed ? [resource.resourceName] as const : [] as const;
+  return access.allows(asker, right, ...name) ? null : need.error;
+}

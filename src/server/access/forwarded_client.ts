@@ -1,0 +1,93 @@
+/**
+ * The client behind a request that a broker forwards to the controller (KIP-590). The request contains the client's
+ * principal and address, so that the controller checks the client's permissions, not the broker's.
+ */
+
+import { ByteReader, ByteWriter } from "../../core/bytes/bytes.ts";
+import { DecodeError } from "../../core/errors.ts";
+import { formatIp, parseIp } from "../../core/text/ip.ts";
+import type { Address } from "../../platform/network/network.ts";
+import { codecOf } from "../../protocol/codec.ts";
+import type { EnvelopeRequest } from "../../protocol/messages/58_envelope.ts";
+import type { Api } from "../../protocol/schema.ts";
+import { defaultPrincipalData } from "../../protocol/records/principal.ts";
+import type { Principal } from "../../security/principal.ts";
+import type { ConnectionInfo } from "../handlers.ts";
+
+/** The version of a serialized principal, which precedes it. There is only one. */
+const PRINCIPAL_VERSION = 0;
+const NO_ADDRESS = new Uint8Array(4);
+
+/** The fields of an envelope that describe a client. */
+export function describeClient(
+  { principal, remote }: Pick<ConnectionInfo, "principal" | "remote">,
+): Pick<EnvelopeRequest, "requestPrincipal" | "clientHostAddress"> {
+  const writer = new ByteWriter(64);
+  writer.writeInt16(PRINCIPAL_VERSION);
+  const { type, name, isByToken = false } = principal;
+  codecOf(defaultPrincipalData, PRINCIPAL_VERSION).encode(writer, {
+    type,
+    name,
+    tokenAuthenticated: isByToken,
+  });
+  return { requestPrincipal: writer.written, clientHostAddress: parseIp(remote.host) ?? NO_ADDRESS };
+}
+
+/** The connection of a broker with the principal and address of its client. */
+export class ForwardedConnection implements ConnectionInfo {
+  readonly principal: Principal;
+  readonly remote: Address;
+  /** The client has logged in to its broker. */
+  readonly gate = null;
+  readonly #carrier: ConnectionInfo;
+
+  /** Throws `DecodeError` when the envelope does not name the client. */
+  constructor(carrier: ConnectionInfo, { requestPrincipal, clientHostAddress }: EnvelopeRequest) {
+    this.#carrier = carrier;
+    this.principal = readPrincipal(requestPrincipal);
+    const { length } = clientHostAddress;
+    if (length !== 4 && length !== 16) {
+      throw new DecodeError(`read envelope: invalid address of ${length} bytes; expected 4 or 16`);
+    }
+    this.remote = { host: formatIp(clientHostAddress), port: 0 };
+  }
+
+  get id(): number {
+    return this.#carrier.id;
+  }
+  get listener(): string {
+    return this.#carrier.listener;
+  }
+  get local(): Address {
+    return this.#carrier.local;
+  }
+  get sendsFiles(): boolean {
+    return this.#carrier.sendsFiles;
+  }
+  get closed(): boolean {
+    return this.#carrier.closed;
+  }
+  close(): void {
+    this.#carrier.close();
+  }
+  survives(error: unknown, api: Api): boolean {
+    return this.#carrier.survives(error, api);
+  }
+  /** The broker that forwarded the request throttles the client. */
+  mute(): void {}
+  onClose(task: () => void): () => void {
+    return this.#carrier.onClose(task);
+  }
+}
+
+function readPrincipal(bytes: Uint8Array | null): Principal {
+  const reader = new ByteReader(bytes ?? new Uint8Array(0));
+  const version = reader.readInt16();
+  if (version !== PRINCIPAL_VERSION) {
+    throw new DecodeError(
+      `read envelope: unsupported principal version ${version}; expected ${PRINCIPAL_VERSION}`,
+    );
+  }
+  const { type, name, tokenAuthenticated } = codecOf(defaultPrincipalData, version).decode(reader);
+  return { type, name, isByToken: tokenAuthenticated };
+}

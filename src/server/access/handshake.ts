@@ -1,0 +1,49 @@
+/** The TLS handshake of a new connection, with a time limit, and the principal of the client's certificate. */
+
+import { formatAddress } from "../../platform/network/address.ts";
+import { type Connection, NetworkError } from "../../platform/network/network.ts";
+import type { Timers } from "../../platform/platform.ts";
+import type { TlsSession } from "../../platform/network/tls.ts";
+import type { Principal } from "../../security/principal.ts";
+
+/** How long a handshake may take, in milliseconds: enough for many round trips in a slow network to a busy client. */
+const TIMEOUT_MS = 60_000;
+
+/**
+ * Returns the principal for a client's certificate, or null for an unknown client. The certificate is null when the
+ * client has none.
+ */
+export type NameCertificate = (certificate: Uint8Array | null) => Principal | null;
+
+/**
+ * Waits for the handshake. `name` is null where a SASL login follows. Rejects with `NetworkError`, whose code is "tls"
+ * when the client caused the failure.
+ */
+export async function shakeHands(
+  stream: Connection,
+  secured: Promise<TlsSession>,
+  options: { readonly timers: Timers; readonly name: NameCertificate | null },
+): Promise<Principal | null> {
+  let isLate = false;
+  const timer = options.timers.after(TIMEOUT_MS, () => {
+    isLate = true;
+    stream.close();
+  });
+  const refused = (reason: string) => {
+    return new NetworkError("tls", `TLS with ${formatAddress(stream.remote)}: ${reason}`);
+  };
+  try {
+    const { peer, distrust } = await secured;
+    if (distrust !== null) throw refused(`the client's certificate is not trusted: ${distrust}`);
+    if (options.name === null) return null;
+    const principal = options.name(peer);
+    if (principal === null) {
+      throw refused("no rule of ssl.principal.mapping.rules matches the client's certificate");
+    }
+    return principal;
+  } catch (error) {
+    throw isLate ? refused(`the handshake timed out after ${TIMEOUT_MS / 1000} s`) : error;
+  } finally {
+    timer.cancel();
+  }
+}

@@ -1,0 +1,204 @@
+/**
+ * Allows only SASL requests on a connection until its client has logged in. `stepLogin` decides; this class connects it
+ * to the socket, the clock and the mechanisms.
+ */
+
+import type { ByteReader } from "../../core/bytes/bytes.ts";
+import { DecodeError } from "../../core/errors.ts";
+import type { BoundedLog } from "../../core/bounded_log.ts";
+import type { Clock, Timer, Timers } from "../../platform/platform.ts";
+import { ErrorCode } from "../../protocol/error_codes.ts";
+import {
+  saslHandshake,
+  type SaslHandshakeRequest,
+  type SaslHandshakeResponse,
+} from "../../protocol/messages/17_sasl_handshake.ts";
+import { apiVersions, type ApiVersionsResponse } from "../../protocol/messages/18_api_versions.ts";
+import {
+  saslAuthenticate,
+  type SaslAuthenticateResponse,
+} from "../../protocol/messages/36_sasl_authenticate.ts";
+import type { SaslExchange } from "../../security/sasl/exchange.ts";
+import {
+  FIRST_LOGIN,
+  type LoginEffect,
+  type LoginEvent,
+  type LoginRules,
+  stepLogin,
+} from "../../security/sasl/login_state.ts";
+import type { ServerConnection } from "../connection/connection.ts";
+import { dispatch, type Dispatched, type Origin, WITHOUT_HEADER } from "../dispatcher.ts";
+import { UNASKED } from "./login_handlers.ts";
+import { type HandlerTable, NO_RESPONSE, type RequestContext } from "../handlers.ts";
+import type { ServerStats } from "../stats.ts";
+
+/** How a listener logs its clients in. */
+export interface ListenerLogin extends LoginRules {
+  /** The largest request before the login is complete, in bytes (`sasl.server.max.receive.size`). */
+  readonly maxTokenBytes: number;
+  /**
+   * The delay of the response to a failed login, to slow down password guessing
+   * (`connection.failed.authentication.delay.ms`).
+   */
+  readonly refusalDelayMs: number;
+  begin(mechanism: string): SaslExchange;
+}
+
+/** The parts of the server that the gate needs. */
+export interface GateTools {
+  readonly clock: Clock;
+  readonly timers: Timers;
+  readonly stats: ServerStats;
+  /** The rate-limited log of failed logins. */
+  readonly refusals: BoundedLog;
+}
+
+/** How long a client may take to log in, in milliseconds. */
+const LOGIN_TIMEOUT_MS = 30_000;
+const EMPTY = new Uint8Array(0);
+
+export class LoginGate {
+  readonly #connection: ServerConnection;
+  readonly #listener: ListenerLogin;
+  readonly #tools: GateTools;
+  readonly #deadline: Timer;
+  #state = FIRST_LOGIN;
+  #exchange: SaslExchange | null = null;
+
+  constructor(connection: ServerConnection, listener: ListenerLogin, tools: GateTools) {
+    this.#connection = connection;
+    this.#listener = listener;
+    this.#tools = tools;
+    this.#deadline = tools.timers.after(LOGIN_TIMEOUT_MS, () => {
+      this.#report(`it timed out after ${LOGIN_TIMEOUT_MS} ms`);
+      connection.close();
+    });
+    connection.onClose(() => this.#deadline.cancel());
+  }
+
+  /** Whether the client is in the middle of a login. */
+  get isUnderWay(): boolean {
+    return this.#state.phase === "exchange";
+  }
+
+  /** Dispatches a frame if the state of the login allows it. Throws `DecodeError` to close the connection. */
+  dispatch(apis: HandlerTable, frame: ByteReader, origin: Origin): Dispatched {
+    const { phase, isBare, endsMs } = this.#state;
+    if (phase === "exchange" && isBare) return this.#takeBare(apis, frame);
+    const { position } = frame;
+    const apiKey = frame.readInt16();
+    frame.position = position;
+    const isLogin = apiKey === saslHandshake.key || apiKey === saslAuthenticate.key;
+    // Fast path: the client has logged in, and its session does not expire.
+    if (isLogin || (phase === "open" && endsMs === null)) return dispatch(apis, frame, origin);
+    const nowMs = origin.receivedMs;
+    if (phase !== "greeting" || apiKey !== apiVersions.key) {
+      const api = apis.get(apiKey)?.api.name ?? `API key ${apiKey}`;
+      this.#pass({ type: "request", api, nowMs });
+      return dispatch(apis, frame, origin);
+    }
+    const dispatched = dispatch(apis, frame, origin);
+    const { errorCode } = dispatched.result as ApiVersionsResponse;
+    this.#pass({ type: "versions", isServed: errorCode === ErrorCode.NONE });
+    return dispatched;
+  }
+
+  /** Answers SaslHandshake. */
+  handshake(
+    { mechanism }: SaslHandshakeRequest,
+    { apiVersion, receivedMs }: RequestContext,
+  ): SaslHandshakeResponse | Promise<SaslHandshakeResponse> {
+    const effect = this.#pass({ type: "handshake", mechanism, version: apiVersion, nowMs: receivedMs });
+    const mechanisms = [...this.#listener.mechanisms];
+    if (effect.type === "mechanisms") {
+      return this.#leave({ errorCode: ErrorCode.UNSUPPORTED_SASL_MECHANISM, mechanisms }, effect.reason);
+    }
+    if (effect.type !== "begin") return { errorCode: ErrorCode.ILLEGAL_SASL_STATE, mechanisms: [] };
+    this.#exchange = this.#listener.begin(effect.mechanism);
+    if (this.#state.isBare) this.#connection.expectTokens();
+    return { errorCode: ErrorCode.NONE, mechanisms };
+  }
+
+  /** Answers SaslAuthenticate. */
+  async authenticate(token: Uint8Array, nowMs: number): Promise<SaslAuthenticateResponse> {
+    const effect = await this.#evaluate(token, nowMs);
+    if (effect.type === "answer") {
+      const { token, sessionMs } = effect;
+      return {
+        errorCode: ErrorCode.NONE,
+        errorMessage: null,
+        authBytes: token,
+        sessionLifetimeMs: sessionMs,
+      };
+    }
+    if (effect.type === "refuse") {
+      const errorCode = ErrorCode.SASL_AUTHENTICATION_FAILED;
+      return this.#leave({ errorCode, errorMessage: effect.message, authBytes: EMPTY }, effect.reason);
+    }
+    return UNASKED;
+  }
+
+  /** Handles a raw token (after SaslHandshake v0). The response is a raw token, or nothing. */
+  #takeBare(apis: HandlerTable, frame: ByteReader): Dispatched {
+    const handler = apis.get(saslAuthenticate.key)!;
+    const token = new Uint8Array(frame.readView(frame.remaining));
+    const answer = async () => {
+      const effect = await this.#evaluate(token, this.#tools.clock.monotonicMs());
+      if (effect.type === "answer") return { errorCode: ErrorCode.NONE, authBytes: effect.token };
+      return this.#leave(
+        NO_RESPONSE,
+        effect.type === "refuse" ? effect.reason : "the request is out of sequence",
+      );
+    };
+    return { handler, version: WITHOUT_HEADER, correlationId: 0, result: answer() };
+  }
+
+  async #evaluate(token: Uint8Array, nowMs: number): Promise<LoginEffect> {
+    const effect = this.#pass({ type: "token", nowMs });
+    if (effect.type !== "evaluate") return effect;
+    const step = await this.#exchange!.step(token);
+    const { clock, stats } = this.#tools;
+    const decided = this.#pass({ type: "step", step, nowMs: clock.monotonicMs(), wallMs: clock.wallMs() });
+    if (step.type !== "challenge") this.#exchange = null;
+    const { phase, login } = this.#state;
+    if (phase === "open" && login !== null) {
+      stats.loginsAccepted++;
+      this.#deadline.cancel();
+      this.#connection.onLoggedIn(login.principal);
+    }
+    return decided;
+  }
+
+  /** Applies an event to the state of the login. Throws `DecodeError` to close the connection. */
+  #pass(event: LoginEvent): LoginEffect {
+    const { state, effect } = stepLogin(this.#state, event, this.#listener);
+    this.#state = state;
+    if (effect.type === "close") {
+      this.#tools.stats.loginsRefused++;
+      throw new DecodeError(`log in: ${effect.reason}`);
+    }
+    return effect;
+  }
+
+  /** Delays the response, and then closes the connection. */
+  async #leave<Answer>(answer: Answer, reason: string): Promise<Answer> {
+    this.#tools.stats.loginsRefused++;
+    this.#report(reason);
+    // Let the connection register this request first, because it closes immediately if no request is in progress.
+    await Promise.resolve();
+    this.#connection.drain();
+    await this.#tools.timers.sleep(this.#listener.refusalDelayMs);
+    return answer;
+  }
+
+  #report(reason: string): void {
+    const { listener, remote } = this.#connection;
+    const client = `${remote.host}:${remote.port}`;
+    this.#tools.refusals.write("warn", "a login failed", {
+      client,
+      listener,
+      mechanism: this.#state.mechanism,
+      reason,
+    });
+  }
+}

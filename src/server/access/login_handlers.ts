@@ -1,0 +1,33 @@
+/**
+ * The SaslHandshake (17) and SaslAuthenticate (36) handlers of all listeners. When no login is expected, they answer
+ * ILLEGAL_SASL_STATE, as in Kafka.
+ */
+
+import { ErrorCode } from "../../protocol/error_codes.ts";
+import { saslHandshake } from "../../protocol/messages/17_sasl_handshake.ts";
+import {
+  saslAuthenticate,
+  type SaslAuthenticateResponse,
+} from "../../protocol/messages/36_sasl_authenticate.ts";
+import { type Handler, handler } from "../handlers.ts";
+
+/** The response to an unexpected token. */
+export const UNASKED: SaslAuthenticateResponse = {
+  errorCode: ErrorCode.ILLEGAL_SASL_STATE,
+  errorMessage: "SaslAuthenticate request received after successful authentication",
+  authBytes: new Uint8Array(0),
+};
+
+export const loginHandlers: readonly Handler[] = [
+  handler(
+    saslHandshake,
+    (request, context) =>
+      context.connection.gate?.handshake(request, context) ??
+        { errorCode: ErrorCode.ILLEGAL_SASL_STATE, mechanisms: [] },
+  ),
+  handler(
+    saslAuthenticate,
+    ({ authBytes }, { connection, receivedMs }) =>
+      connection.gate?.authenticate(authBytes, receivedMs) ?? UNASKED,
+  ),
+];

@@ -1,0 +1,71 @@
+/**
+ * A bounded pool of large receive buffers and response writers. Idle connections hold neither, so a thousand of them
+ * need little memory.
+ */
+
+import { Buffer } from "node:buffer";
+import { ByteWriter } from "../../core/bytes/bytes.ts";
+
+/** The largest buffer that the pool keeps, in bytes. */
+const KEPT_BYTES = 4 * 1024 * 1024;
+/** How many receive buffers are kept. */
+const KEPT_COUNT = 8;
+/** The most memory of all pooled writers, in bytes. */
+const KEPT_WRITER_BYTES = KEPT_COUNT * KEPT_BYTES;
+
+/** Lends receive buffers and response writers to the connections of one server. */
+export class BufferPool {
+  static readonly keptBytes = KEPT_BYTES;
+  readonly #buffers: Uint8Array<ArrayBuffer>[] = [];
+  readonly #writers: ByteWriter[] = [];
+  #writerBytes = 0;
+  /** The minimum number of free buffers and writers since the last {@link trim}; that many were not needed. */
+  #unneededBuffers = 0;
+  #unneededWriters = 0;
+
+  /** A buffer of at least `size` bytes, its content unspecified. */
+  acquireBuffer(size: number): Uint8Array<ArrayBuffer> {
+    const index = this.#buffers.findIndex((buffer) => buffer.length >= size);
+    if (index >= 0) {
+      const [buffer] = this.#buffers.splice(index, 1);
+      this.#unneededBuffers = Math.min(this.#unneededBuffers, this.#buffers.length);
+      return buffer!;
+    }
+    // Skip zeroing: it would touch every page of a buffer that may be mostly unused.
+    return new Uint8Array(Buffer.allocUnsafeSlow(Math.max(size, 2 ** Math.ceil(Math.log2(size)))).buffer);
+  }
+
+  /**
+   * Returns a buffer to the pool. If the pool is full, the memory is freed immediately, because waiting for the garbage
+   * collector would waste many megabytes.
+   */
+  releaseBuffer(buffer: Uint8Array<ArrayBuffer>): void {
+    if (buffer.length > KEPT_BYTES) return void buffer.buffer.transfer(0);
+    if (this.#buffers.length >= KEPT_COUNT) this.#buffers.shift()!.buffer.transfer(0);
+    this.#buffers.push(buffer);
+  }
+
+  acquireWriter(): ByteWriter {
+    const writer = this.#writers.pop();
+    if (writer === undefined) return new ByteWriter(4096);
+    this.#writerBytes -= writer.capacity;
+    this.#unneededWriters = Math.min(this.#unneededWriters, this.#writers.length);
+    return writer;
+  }
+
+  releaseWriter(writer: ByteWriter): void {
+    const { capacity } = writer;
+    if (capacity > KEPT_BYTES || this.#writerBytes + capacity > KEPT_WRITER_BYTES) return;
+    writer.reset();
+    this.#writers.push(writer);
+    this.#writerBytes += capacity;
+  }
+
+  /** Frees the buffers and writers that were not needed since the last call. */
+  trim(): void {
+    for (const buffer of this.#buffers.splice(0, this.#unneededBuffers)) buffer.buffer.transfer(0);
+    for (const { capacity } of this.#writers.splice(0, this.#unneededWriters)) this.#writerBytes -= capacity;
+    this.#unneededBuffers = this.#buffers.length;
+    this.#unneededWriters = this.#writers.length;
+  }
+}

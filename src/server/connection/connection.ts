@@ -1,0 +1,408 @@
+/**
+ * One client connection, in the order in which a request passes through it: {@link RequestReader} reads the frames,
+ * this class decides when each request may start and calls its handler, and {@link ResponseQueue} writes the responses
+ * in the order of the requests. At most `maxInFlight` requests are in progress. Beyond that nothing is read, so a slow
+ * client delays only itself.
+ */
+
+import type { ByteReader } from "../../core/bytes/bytes.ts";
+import { DecodeError } from "../../core/errors.ts";
+import type { TurnGate } from "../../core/work/turn_gate.ts";
+import { LONG_TURN_MS } from "../../core/work/turns.ts";
+import type { Address, Connection } from "../../platform/network/network.ts";
+import type { Timer } from "../../platform/platform.ts";
+import type { Api } from "../../protocol/schema.ts";
+import { ANONYMOUS, type Principal } from "../../security/principal.ts";
+import { type FailureTools, reportFailure, reportFault } from "./connection_failure.ts";
+import type { ConnectionTimes } from "./connection_times.ts";
+import { dispatch } from "../dispatcher.ts";
+import type { FairTurns } from "./fair_turns.ts";
+import { type NameCertificate, shakeHands } from "../access/handshake.ts";
+import { type ListenerLogin, LoginGate } from "../access/login_gate.ts";
+import { ReceiveBuffer } from "./receive_buffer.ts";
+import { type ConnectionInfo, type HandlerTable, NO_RESPONSE } from "../handlers.ts";
+import { FREE_REQUEST_BYTES } from "../limits/request_memory.ts";
+import { type FrameHandler, type ReaderTools, RequestReader } from "./request_reader.ts";
+import { type PendingResponse, ResponseQueue, type ResponseTools } from "./response_queue.ts";
+
+/** How many requests may be in progress while the client has unread responses. */
+const MAX_IN_FLIGHT_UNREAD = 4;
+/** How long a connection that should close waits for a login in progress, in milliseconds. */
+const LOGIN_GRACE_MS = 500;
+
+/** The reason why the next request of a connection has to wait. */
+type Obstacle =
+  /** The limit of requests in progress is reached. */
+  | "answers"
+  /** A quota is exceeded. */
+  | "quota"
+  /** The handler of the previous request is still reading the receive buffer. */
+  | "reading"
+  /** The request must wait to see the effects of earlier requests. */
+  | "order"
+  /** Other clients are ahead in the login queue. */
+  | "login"
+  /** The time budget of this event loop turn is used up. */
+  | "turn";
+
+/** The services that all connections of a listener share. */
+export interface ConnectionShared extends ReaderTools, ResponseTools, FailureTools {
+  readonly apis: HandlerTable;
+  /** The authentication of the listener; null if it requires none. */
+  readonly login: ListenerLogin | null;
+  /** Maps client certificates to principals; null if certificates do not authenticate. */
+  readonly name?: NameCertificate | null;
+  /** Limits how many clients log in or leave in one turn of the event loop; no limit without it. */
+  readonly newcomers?: TurnGate;
+  /** Limits how many connections one turn of the event loop serves; no limit without it. */
+  readonly fairTurns?: FairTurns | null;
+  readonly maxRequestBytes: number;
+  /** How many requests of one connection may be in progress. */
+  readonly maxInFlight: number;
+  /** Whether a connection carries the requests of many clients, which do not wait for each other. */
+  readonly isShared: boolean;
+  /** The principal of clients without a login; ANONYMOUS unless set. */
+  readonly principal?: Principal;
+}
+
+export interface ConnectionIdentity {
+  readonly id: number;
+  readonly listener: string;
+  /** Decides from the first request whether the connection is admitted. By default every connection is. */
+  readonly mayStay?: (firstFrame: ByteReader) => boolean;
+}
+
+export class ServerConnection implements ConnectionInfo, FrameHandler {
+  readonly id: number;
+  readonly listener: string;
+  readonly local: Address;
+  readonly remote: Address;
+  readonly sendsFiles: boolean;
+  principal: Principal;
+  readonly gate: LoginGate | null;
+  closed = false;
+  /** Whether the connection closes once the requests already received have their responses. */
+  isDraining = false;
+  readonly #stream: Connection;
+  readonly #shared: ConnectionShared;
+  readonly #times: ConnectionTimes;
+  readonly #received: ReceiveBuffer;
+  readonly #reader: RequestReader;
+  readonly #responses: ResponseQueue;
+  /** The number of requests in progress that others have to wait for. They are all of one API, {@link #awaitedKey}. */
+  #awaited = 0;
+  #awaitedKey = -1;
+  /** Why the reader waits; null while it does not. */
+  #obstacle: Obstacle | null = null;
+  /** The permission granted to the next request after it had to wait. */
+  #granted: "login" | "turn" | null = null;
+  /** Whether the client has yet to log in. */
+  #isLoggingIn: boolean;
+  /** Whether the client has sent a request before. */
+  #isKnown = false;
+  /** Whether to close as soon as the client has logged in. */
+  #closesAfterLogin = false;
+  /**
+   * The number of readers of the current request's bytes, and whether to drop the request when the last one is done.
+   */
+  #requestReaders = 0;
+  #isDropLate = false;
+  #onRoom: (() => void) | undefined;
+  /** The throttle that a quota imposes; undefined when there is none. */
+  #muted: { readonly untilMs: number; readonly timer: Timer } | undefined;
+  readonly #closeTasks = new Set<() => void>();
+  #mayStay: ((frame: ByteReader) => boolean) | undefined;
+
+  constructor(stream: Connection, identity: ConnectionIdentity, shared: ConnectionShared) {
+    this.id = identity.id;
+    this.#mayStay = identity.mayStay;
+    this.listener = identity.listener;
+    this.local = stream.local;
+    this.remote = stream.remote;
+    this.principal = shared.principal ?? ANONYMOUS;
+    this.sendsFiles = stream.writeFile !== undefined;
+    this.#stream = stream;
+    this.#shared = shared;
+    const { login } = shared;
+    const nowMs = shared.clock.monotonicMs();
+    const times = this.#times = { nowMs, receivedMs: nowMs, lastActiveMs: nowMs };
+    const received = new ReceiveBuffer(shared.buffers, login?.maxTokenBytes ?? shared.maxRequestBytes);
+    this.#received = received;
+    this.#reader = new RequestReader(stream, this, { received, tools: shared, times });
+    this.#responses = new ResponseQueue(stream, this, { tools: shared, times });
+    this.gate = login === null ? null : new LoginGate(this, login, shared);
+    this.#isLoggingIn = login !== null && shared.newcomers !== undefined;
+  }
+
+  /** Serves the client until it leaves, misbehaves, or the connection is closed. Never rejects. */
+  async run(): Promise<void> {
+    try {
+      const { secured } = this.#stream;
+      if (secured !== undefined) {
+        const { timers, name = null, stats } = this.#shared;
+        this.principal = await shakeHands(this.#stream, secured, { timers, name }) ?? this.principal;
+        if (name !== null) stats.loginsAccepted++;
+      }
+      await this.#reader.run();
+    } catch (error) {
+      this.fail(error);
+    } finally {
+      if (!this.closed) await this.#shared.newcomers?.pass();
+      this.close();
+      this.#received.release();
+    }
+  }
+
+  /**
+   * Starts the requests that have arrived. Returns false if the next one has to wait; {@link room} then resolves when
+   * it may start. Writes finished responses, unless more frames follow immediately.
+   */
+  handleFrames(isLast = true): boolean {
+    if (this.#isDropLate && !this.closed) {
+      if (this.#requestReaders > 0) return this.#waitFor("reading");
+      this.#isDropLate = false;
+      this.#reader.dropFrame();
+    }
+    // One turn covers all requests that a client has sent.
+    let hasTurn = this.#shared.fairTurns === undefined || this.#shared.fairTurns === null;
+    while (!this.closed && !this.isDraining) {
+      if (this.#responses.size >= this.#maxInFlight) return this.#waitFor("answers");
+      if (this.#muted !== undefined) return this.#waitFor("quota");
+      if (!this.#received.nextFrame()) break;
+      if (this.#awaited > 0 && !this.#mayOverlap(this.#received.frame)) return this.#waitFor("order");
+      if (this.#isLoggingIn && !this.#mayLogIn()) return this.#waitFor("login");
+      if (!hasTurn && !this.#takeTurn()) return this.#waitFor("turn");
+      hasTurn = true;
+      this.#granted = null;
+      this.#handleFrame(this.#received.frame);
+      if (this.#requestReaders > 0) {
+        this.#isDropLate = true;
+        return this.#waitFor("reading");
+      }
+      this.#reader.dropFrame();
+    }
+    if (isLast) this.#responses.flush();
+    return true;
+  }
+
+  get #maxInFlight(): number {
+    const { maxInFlight } = this.#shared;
+    return this.isWriting ? Math.min(maxInFlight, MAX_IN_FLIGHT_UNREAD) : maxInFlight;
+  }
+
+  /** Whether a request may start although earlier ones are not done. */
+  #mayOverlap(frame: ByteReader): boolean {
+    const { position } = frame;
+    const apiKey = frame.readInt16();
+    frame.position = position;
+    return apiKey === this.#awaitedKey && this.#shared.apis.get(apiKey)?.overlap === "same";
+  }
+
+  /** Whether a request of a client that logs in may start. */
+  #mayLogIn(): boolean {
+    if (this.#granted !== null) return true;
+    const turn = this.#shared.newcomers!.pass();
+    void turn?.then(() => this.#grant("login"));
+    return turn === null;
+  }
+
+  /** Whether this turn of the event loop has time for the client. */
+  #takeTurn(): boolean {
+    if (this.#granted === "turn") return true;
+    const isFirst = this.#isKnown && this.idle && this.#received.frameLength <= FREE_REQUEST_BYTES;
+    this.#isKnown = true;
+    return this.#shared.fairTurns!.mayServe(this.#times.nowMs, isFirst, () => this.#grant("turn"));
+  }
+
+  #handleFrame(frame: ByteReader): void {
+    if (this.#mayStay !== undefined) {
+      if (!this.#mayStay(frame)) return this.close();
+      this.#mayStay = undefined;
+    }
+    const { apis, clock } = this.#shared;
+    const origin = { connection: this, receivedMs: this.#times.receivedMs, loop: this.#shared };
+    const startedMs = this.#times.nowMs;
+    const requestBytes = frame.remaining;
+    const { handler, version, correlationId, result } = this.gate === null
+      ? dispatch(apis, frame, origin)
+      : this.gate.dispatch(apis, frame, origin);
+    const handledMs = clock.monotonicMs();
+    this.#times.nowMs = handledMs;
+    if (handledMs - startedMs >= LONG_TURN_MS) {
+      this.#shared.timers.turns?.note(handler.api.name, handledMs - startedMs, handledMs);
+    }
+    const stats = this.#shared.stats.of(handler.api);
+    stats.requests++;
+    stats.requestBytes += requestBytes;
+    if (result === NO_RESPONSE) return;
+    const isAwaited = result instanceof Promise;
+    const pending: PendingResponse = {
+      handler,
+      version,
+      correlationId,
+      stats,
+      receivedMs: origin.receivedMs,
+      startedMs,
+      handledMs,
+      readyMs: handledMs,
+      encodedMs: handledMs,
+      body: isAwaited ? undefined : result,
+      ready: !isAwaited,
+      isLong: !isAwaited && stats.isLong(result),
+    };
+    this.#responses.add(pending);
+    if (isAwaited) this.#awaitResult(pending, result);
+  }
+
+  #awaitResult(pending: PendingResponse, result: Promise<unknown>): void {
+    const { handler } = pending;
+    const holdsUp = handler.overlap !== "all" && !this.#shared.isShared;
+    if (holdsUp) {
+      this.#awaited++;
+      this.#awaitedKey = handler.api.key;
+    }
+    result.then((body) => {
+      if (this.closed) return;
+      if (holdsUp && --this.#awaited === 0) this.#end("order");
+      this.#responses.answer(pending, body);
+    }, (error) => this.fail(error));
+  }
+
+  /**
+   * Logs that a handler failed, and returns false if the connection must close. As in Kafka, a client that sent an
+   * invalid request or failed to log in is disconnected. While the server is stopping, errors close the connection too:
+   * the client then tries another broker, whereas an error code would be final.
+   */
+  survives(error: unknown, api: Api): boolean {
+    if (error instanceof DecodeError || this.isDraining || this.gate?.isUnderWay === true) return false;
+    reportFault(error, api, { connection: this, tools: this.#shared });
+    return true;
+  }
+
+  /** Returns false, for {@link handleFrames}. */
+  #waitFor(obstacle: Obstacle): false {
+    this.#obstacle = obstacle;
+    return false;
+  }
+
+  room(): Promise<void> {
+    this.#responses.flush();
+    if (this.closed || this.#obstacle === null) return Promise.resolve();
+    return new Promise((resolve) => this.#onRoom = resolve);
+  }
+
+  #grant(permission: "login" | "turn"): void {
+    this.#granted = permission;
+    this.#end(permission);
+  }
+
+  /** Removes an obstacle, and wakes the reader if it waits for that one. The reader then checks for others. */
+  #end(obstacle: Obstacle): void {
+    if (this.#obstacle !== obstacle) return;
+    this.#obstacle = null;
+    this.#onRoom?.();
+    this.#onRoom = undefined;
+  }
+
+  /** Called when responses were sent or dropped. */
+  onAnswered(): void {
+    if (this.#responses.size < this.#maxInFlight) this.#end("answers");
+  }
+
+  mute(durationMs: number): void {
+    const untilMs = this.#shared.clock.monotonicMs() + durationMs;
+    if (this.closed || (this.#muted !== undefined && this.#muted.untilMs >= untilMs)) return;
+    this.#muted?.timer.cancel();
+    const timer = this.#shared.timers.after(durationMs, () => {
+      this.#muted = undefined;
+      this.#end("quota");
+    });
+    this.#muted = { untilMs, timer };
+  }
+
+  keepRequest(): () => void {
+    this.#requestReaders++;
+    return () => {
+      if (--this.#requestReaders === 0) this.#end("reading");
+    };
+  }
+
+  onClose(task: () => void): () => void {
+    if (this.closed) task();
+    else this.#closeTasks.add(task);
+    return () => void this.#closeTasks.delete(task);
+  }
+
+  onLoggedIn(principal: Principal): void {
+    this.principal = principal;
+    this.#isLoggingIn = false;
+    this.#received.setFrameBytes(this.#shared.maxRequestBytes);
+    if (this.#closesAfterLogin) this.drain();
+  }
+
+  /** Bare SASL tokens come next, which may be shorter than any request. */
+  expectTokens(): void {
+    this.#received.setFrameBytes(this.#shared.login!.maxTokenBytes, 0);
+  }
+
+  /**
+   * Closes once all received requests have their responses. A login in progress may finish first, because kafkajs
+   * treats a close during the login as a wrong password and never retries.
+   */
+  drain(): void {
+    if (this.gate?.isUnderWay === true && !this.#closesAfterLogin) {
+      this.#closesAfterLogin = true;
+      const timer = this.#shared.timers.after(LOGIN_GRACE_MS, () => this.drain());
+      this.onClose(() => timer.cancel());
+      return;
+    }
+    this.isDraining = true;
+    if (this.idle) this.close();
+  }
+
+  /** The last request in progress was answered. */
+  onIdle(): void {
+    if (this.isDraining) this.close();
+  }
+
+  fail(error: unknown): void {
+    if (this.closed) return;
+    reportFailure(error, this, this.#shared);
+    this.close();
+  }
+
+  /** Closes at once; responses not yet written are lost. */
+  close(): void {
+    if (this.closed) return;
+    this.closed = true;
+    this.#muted?.timer.cancel();
+    this.#stream.close();
+    this.#onRoom?.();
+    this.#reader.close();
+    for (const task of this.#closeTasks) task();
+    this.#closeTasks.clear();
+  }
+
+  /** Whether no request is in progress. */
+  get idle(): boolean {
+    return this.#responses.size === 0;
+  }
+
+  /** Whether a response is partly sent, because the client has not read all of it. */
+  get isWriting(): boolean {
+    return this.#responses.isWriting;
+  }
+
+  /** When bytes last came in or went out, in monotonic milliseconds. */
+  get lastActiveMs(): number {
+    return this.#times.lastActiveMs;
+  }
+
+  get answerBytes(): number {
+    return this.#shared.unsent?.answerBytes ?? Infinity;
+  }
+
+  get client(): string {
+    return `${this.remote.host}:${this.remote.port}`;
+  }
+}

@@ -1,0 +1,66 @@
+/** Logs why a request failed or a connection was closed: errors of clients as warnings, our own as errors. */
+
+import type { BoundedLog } from "../../core/bounded_log.ts";
+import { messageOf } from "../../core/errors.ts";
+import type { Logger } from "../../core/logger.ts";
+import { type Address, NetworkError } from "../../platform/network/network.ts";
+import type { Clock } from "../../platform/platform.ts";
+import type { Api } from "../../protocol/schema.ts";
+import type { ServerStats } from "../stats.ts";
+
+/** The parts of the server that these functions need. */
+export interface FailureTools {
+  readonly clock: Clock;
+  readonly logger: Logger;
+  readonly stats: ServerStats;
+  readonly refusals: BoundedLog;
+}
+
+/** Logs and counts the error that ended a connection. */
+export function reportFailure(
+  error: unknown,
+  { remote, listener }: { readonly remote: Address; readonly listener: string },
+  { clock, logger, stats, refusals }: FailureTools,
+): void {
+  const fields = { client: `${remote.host}:${remote.port}`, reason: messageOf(error) };
+  const name = error instanceof Error ? error.name : "";
+  if (error instanceof NetworkError && error.code === "tls") {
+    stats.loginsRefused++;
+    const reason = fields.reason.replace(/^TLS with \S+: /, "");
+    const unsaid = stats.refusals.next(`${remote.host} ${reason}`, clock.monotonicMs());
+    if (unsaid === null) return;
+    const more = unsaid === 0 ? {} : { timesBefore: unsaid };
+    return logger.warn("refused a client", { ...fields, reason, listener, ...more });
+  }
+  if (name === "NetworkError") return logger.debug("connection lost", fields);
+  if (name === "DecodeError") {
+    stats.protocolErrors++;
+    return refusals.write("warn", "closed a connection after an invalid request", {
+      ...fields,
+      listener,
+    });
+  }
+  logger.error("closed a connection because its request failed", { ...fields, stack: stackOf(error) });
+}
+
+/** Logs the error of a handler. The client gets an error code. */
+export function reportFault(
+  error: unknown,
+  { name }: Api,
+  { connection: { remote, listener }, tools }: {
+    readonly connection: { readonly remote: Address; readonly listener: string };
+    readonly tools: Pick<FailureTools, "refusals">;
+  },
+): void {
+  tools.refusals.write("error", "a request failed", {
+    api: name,
+    client: `${remote.host}:${remote.port}`,
+    listener,
+    reason: messageOf(error),
+    stack: stackOf(error),
+  });
+}
+
+function stackOf(error: unknown): string | undefined {
+  return error instanceof Error ? error.stack : undefined;
+}

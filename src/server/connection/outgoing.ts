@@ -1,0 +1,46 @@
+/**
+ * Writes responses that refer to records instead of containing them. Large ranges of records are not copied into the
+ * writer: they go to the socket from the buffer that they were read into or, where the network can, from their file.
+ */
+
+import { assert } from "../../core/assert.ts";
+import type { ByteWriter } from "../../core/bytes/bytes.ts";
+import type { HeldFile, HeldMemory } from "../../platform/network/held_bytes.ts";
+import type { Connection } from "../../platform/network/network.ts";
+
+const EMPTY = new Uint8Array(0);
+
+/** Which data a writer may refer to instead of copying it, for `stream`. */
+export function holdingFor(stream: Connection): ByteWriter["holding"] {
+  if (stream.writeFile === undefined) return "memory";
+  return stream.copiesFiles === true ? "memory, else files" : "memory and files";
+}
+
+/** Writes the buffer with the referenced data at their positions. */
+export async function writeParts(stream: Connection, { written, held }: ByteWriter): Promise<void> {
+  let done = 0;
+  for (const [index, { at, bytes }] of held.entries()) {
+    const before = written.subarray(done, at);
+    const isLast = index === held.length - 1;
+    done = at;
+    if ("range" in bytes) {
+      const { range } = bytes as HeldFile;
+      assert(
+        stream.writeFile !== undefined,
+        "a response refers to files only where the connection can send them",
+      );
+      await stream.writeFile(before, range, isLast ? written.subarray(at) : EMPTY);
+      if (isLast) return;
+      continue;
+    }
+    if (before.length > 0) await stream.write(before);
+    await stream.write((bytes as HeldMemory).bytes);
+  }
+  if (done < written.length) await stream.write(written.subarray(done));
+}
+
+/** Releases the referenced data, sent or not. */
+export function releaseHeld(writer: ByteWriter): void {
+  for (const { bytes } of writer.held) bytes.release();
+  writer.held = [];
+}

@@ -1,0 +1,237 @@
+/**
+ * The bytes that a connection has received and not yet handled. A frame is an int32 length and that many bytes. The
+ * buffer is reused for every read. For a large frame it grows only when part of the frame has arrived, so that a length
+ * alone never allocates much, and shrinks afterwards. Some networks deliver chunks in memory of their own ({@link
+ * ReceiveBuffer.accept}): frames are read there without a copy, except one that spans two chunks.
+ */
+
+import { ByteReader } from "../../core/bytes/bytes.ts";
+import { debugging } from "../../core/debugging.ts";
+import { DecodeError } from "../../core/errors.ts";
+import { BufferPool } from "./buffer_pool.ts";
+
+/** The size for a new connection, in bytes. */
+const INITIAL_BYTES = 4096;
+/** The largest size that a connection keeps between frames, in bytes. */
+const NORMAL_BYTES = 64 * 1024;
+/** The size while a client sends faster than the buffer is emptied, in bytes. It allows fewer, larger reads. */
+const BUSY_BYTES = 512 * 1024;
+/**
+ * A frame up to this size gets its whole buffer at once; a larger frame gets it once half this many bytes have arrived.
+ */
+const TRUSTED_BYTES = 1024 * 1024 + 64 * 1024;
+/** Chunks up to this size, in bytes, are copied, which costs less than using them in place. */
+export const COPIED_BYTES = 2048;
+/** The byte that overwrites handled requests in tests. It is negative as a length, and invalid as UTF-8. */
+const OVERWRITTEN = 0xdb;
+const EMPTY = new Uint8Array(0);
+/** API key, version and correlation id: nothing shorter can be a request. */
+const MIN_FRAME_BYTES = 8;
+
+export class ReceiveBuffer {
+  /** The bytes that frames are views of. */
+  bytes: Uint8Array<ArrayBuffer> = EMPTY;
+  /** The reusable buffer while {@link bytes} is a chunk; null while {@link bytes} is the reusable buffer. */
+  #own: Uint8Array<ArrayBuffer> | null = null;
+  /** Reads the frame that {@link nextFrame} has found. */
+  readonly frame: ByteReader = new ByteReader(EMPTY);
+  readonly #pool: BufferPool;
+  #minFrameBytes = MIN_FRAME_BYTES;
+  #maxFrameBytes: number;
+  #from = 0;
+  #to = 0;
+  /** How many bytes the last read returned, and whether it filled the buffer. */
+  #lastRead = 0;
+  #lastReadFilled = false;
+
+  constructor(pool: BufferPool, maxFrameBytes: number) {
+    this.#pool = pool;
+    this.#maxFrameBytes = maxFrameBytes;
+  }
+
+  /** Where the next read may put bytes; never empty. */
+  space(): Uint8Array<ArrayBuffer> {
+    this.leaveChunk();
+    this.#makeRoom();
+    return this.bytes.subarray(this.#to);
+  }
+
+  /**
+   * Takes bytes of a chunk, starting at `from`, and returns how many: all, or those that complete a partial frame. Call
+   * it again for the rest when {@link nextFrame} has returned false. The chunk belongs to this buffer from now on.
+   */
+  accept(chunk: Uint8Array<ArrayBuffer>, from = 0): number {
+    const held = this.#to - this.#from;
+    const offered = chunk.length - from;
+    if (held === 0 && chunk.length > COPIED_BYTES) {
+      this.#own ??= this.#spare();
+      this.bytes = chunk;
+      this.#from = from;
+      this.#to = chunk.length;
+      return offered;
+    }
+    let wanted = offered;
+    if (chunk.length > COPIED_BYTES) wanted = held < 4 ? 4 - held : 4 + this.frameLength - held;
+    this.leaveChunk();
+    this.#makeRoom();
+    const count = Math.min(wanted, offered, this.bytes.length - this.#to);
+    this.bytes.set(count === chunk.length ? chunk : chunk.subarray(from, from + count), this.#to);
+    this.#to += count;
+    return count;
+  }
+
+  /**
+   * Copies the rest of a chunk, which is the start of a frame, into the reusable buffer, so that the large chunk can be
+   * freed. With `isHeldBack`, the rest of the frame is not read yet and needs no space. Returns true if the chunk
+   * itself becomes the reusable buffer, because most of it is unread.
+   */
+  leaveChunk(isHeldBack = false): boolean {
+    if (this.#own === null) return false;
+    const rest = this.bytes.subarray(this.#from, this.#to);
+    if (isHeldBack && rest.length > this.bytes.length / 2) {
+      if (this.#own.length > NORMAL_BYTES) this.#pool.releaseBuffer(this.#own);
+      this.#own = null;
+      return true;
+    }
+    const wanted = rest.length === 0 || isHeldBack
+      ? rest.length
+      : this.#wantedBytes(rest.length, Math.max(this.#own.length, INITIAL_BYTES));
+    this.bytes = this.#own;
+    this.#own = null;
+    this.#from = this.#to = 0;
+    if (wanted > this.bytes.length) this.#resize(wanted);
+    this.bytes.set(rest);
+    this.#to = rest.length;
+    return false;
+  }
+
+  /** The reusable buffer at its normal size. */
+  #spare(): Uint8Array<ArrayBuffer> {
+    if (this.bytes.length <= NORMAL_BYTES) return this.bytes;
+    this.#pool.releaseBuffer(this.bytes);
+    return EMPTY;
+  }
+
+  /** Marks `count` bytes that were read into {@link space} as received. */
+  filled(count: number): void {
+    this.#to += count;
+    this.#lastRead = count;
+    this.#lastReadFilled = this.#to === this.bytes.length;
+  }
+
+  /**
+   * Whether the next frame is complete; if so, {@link frame} points to its content. Throws `DecodeError` for an invalid
+   * length.
+   */
+  nextFrame(): boolean {
+    if (this.#to - this.#from < 4) return false;
+    const length = this.frameLength;
+    if (length < this.#minFrameBytes || length > this.#maxFrameBytes) {
+      const wanted =
+        `invalid length ${length}; expected ${this.#minFrameBytes} to ${this.#maxFrameBytes} bytes`;
+      throw new DecodeError(`read frame: ${wanted}${otherProtocol(length)}`);
+    }
+    const from = this.#from + 4;
+    if (this.#to - from < length) return false;
+    this.frame.restart(this.bytes, from, from + length);
+    return true;
+  }
+
+  /** The length of the frame at the front; valid when at least four bytes are there. */
+  get frameLength(): number {
+    const { bytes } = this;
+    const at = this.#from;
+    return (bytes[at]! << 24) | (bytes[at + 1]! << 16) | (bytes[at + 2]! << 8) | bytes[at + 3]!;
+  }
+
+  /** The missing bytes of the frame at the front; 0 while its length is not known. */
+  get missingBytes(): number {
+    const held = this.#to - this.#from;
+    return held < 4 ? 0 : Math.max(0, 4 + this.frameLength - held);
+  }
+
+  /** Sets the limits for the length of frames, in bytes; `min` defaults to the shortest possible request. */
+  setFrameBytes(max: number, min = MIN_FRAME_BYTES): void {
+    this.#minFrameBytes = min;
+    this.#maxFrameBytes = max;
+  }
+
+  /** Drops the frame at the front. */
+  dropFrame(): void {
+    const from = this.#from;
+    this.#from += 4 + this.frameLength;
+    if (debugging.overwritesRequests) this.bytes.fill(OVERWRITTEN, from, this.#from);
+    if (this.#from !== this.#to) return;
+    this.#from = this.#to = 0;
+    if (this.#own === null && this.bytes.length > BufferPool.keptBytes) this.#free();
+  }
+
+  /** Releases the buffer of a very large request immediately, because the client may then be idle for a long time. */
+  #free(): void {
+    this.#pool.releaseBuffer(this.bytes);
+    this.bytes = EMPTY;
+    this.frame.restart(EMPTY, 0, 0);
+  }
+
+  /** Returns the buffer to the pool when the connection has closed. */
+  release(): void {
+    const own = this.#own ?? this.bytes;
+    if (own.length > NORMAL_BYTES) this.#pool.releaseBuffer(own);
+    this.bytes = EMPTY;
+    this.#own = null;
+    this.frame.restart(EMPTY, 0, 0);
+  }
+
+  #makeRoom(): void {
+    const capacity = this.bytes.length;
+    const wanted = Math.max(INITIAL_BYTES, this.#wantedBytes(this.#to - this.#from, capacity));
+    this.#lastReadFilled = false;
+    if (wanted !== capacity) this.#resize(wanted);
+    else if (this.#from > 0 && this.#to > capacity / 2) this.#compact(this.bytes);
+    if (this.#to === this.bytes.length) this.#compact(this.bytes);
+    if (this.#to === this.bytes.length) this.#resize(this.bytes.length * 2);
+  }
+
+  /** How large the buffer should be for the next read, with `held` bytes in it. */
+  #wantedBytes(held: number, capacity: number): number {
+    const frameBytes = held >= 4 ? 4 + this.frameLength : 0;
+    if (frameBytes > capacity) {
+      // Growing step by step would touch and copy several times as much memory.
+      return held < TRUSTED_BYTES / 2 ? Math.min(frameBytes, TRUSTED_BYTES) : frameBytes;
+    }
+    if (this.#lastReadFilled && capacity < BUSY_BYTES) {
+      return capacity < NORMAL_BYTES ? Math.min(capacity * 4, NORMAL_BYTES) : BUSY_BYTES;
+    }
+    const isCalm = this.#lastRead < NORMAL_BYTES && held < NORMAL_BYTES && frameBytes <= NORMAL_BYTES;
+    return capacity > NORMAL_BYTES && isCalm ? NORMAL_BYTES : capacity;
+  }
+
+  #compact(target: Uint8Array<ArrayBuffer>): void {
+    if (target === this.bytes) target.copyWithin(0, this.#from, this.#to);
+    else target.set(this.bytes.subarray(this.#from, this.#to));
+    this.#to -= this.#from;
+    this.#from = 0;
+  }
+
+  #resize(size: number): void {
+    const next = size > NORMAL_BYTES ? this.#pool.acquireBuffer(size) : new Uint8Array(size);
+    this.#compact(next);
+    if (this.bytes.length > NORMAL_BYTES) this.#pool.releaseBuffer(this.bytes);
+    this.bytes = next;
+    // The reader must not refer to a released buffer.
+    this.frame.restart(next, 0, 0);
+  }
+}
+
+/** Names the other protocol that the client uses, if the first four bytes show it; otherwise an empty string. */
+function otherProtocol(length: number): string {
+  // A handshake record of TLS 1.0 to 1.3.
+  if (length >> 8 === 0x160301 || length >> 8 === 0x160303) return ": the client uses TLS";
+  return httpMethods.has(length) ? ": the client uses HTTP" : "";
+}
+
+const httpMethods: ReadonlySet<number> = new Set(
+  ["GET ", "POST", "PUT ", "HEAD", "OPTI", "DELE"].map((text) => {
+    return new DataView(new TextEncoder().encode(text).buffer).getInt32(0);
+  }),
+);

@@ -1,0 +1,216 @@
+/**
+ * The responses of one connection. They are written in request order, whichever handler finishes first. A response is
+ * encoded only when the socket can take it, so a client that does not read needs little memory.
+ */
+
+import type { BoundedLog } from "../../core/bounded_log.ts";
+import type { ByteWriter } from "../../core/bytes/bytes.ts";
+import { runSteps } from "../../core/work/runner.ts";
+import type { Connection } from "../../platform/network/network.ts";
+import type { Clock, Timers } from "../../platform/platform.ts";
+import type { BufferPool } from "./buffer_pool.ts";
+import type { ConnectionTimes } from "./connection_times.ts";
+import type { ServerConnection } from "./connection.ts";
+import { type Dispatched, encodeLongResponse, encodeResponse } from "../dispatcher.ts";
+import { holdingFor, releaseHeld, writeParts } from "./outgoing.ts";
+import { NO_RESPONSE } from "../handlers.ts";
+import type { ApiStats, RequestTimes } from "../stats.ts";
+import type { UnsentAnswer, UnsentAnswers } from "../limits/unsent_answers.ts";
+
+/** Responses are written together up to about this size, in bytes. */
+const COALESCED_BYTES = 256 * 1024;
+
+/** A request in progress, and later its response. */
+export interface PendingResponse extends Omit<Dispatched, "result">, RequestTimes {
+  readonly stats: ApiStats;
+  readyMs: number;
+  encodedMs: number;
+  body: unknown;
+  ready: boolean;
+  /** Whether it is encoded alone and in steps. */
+  isLong: boolean;
+}
+
+/** Shared by the queues of all connections. */
+export interface ResponseTools {
+  readonly clock: Clock;
+  readonly timers: Timers;
+  readonly buffers: BufferPool;
+  readonly refusals: BoundedLog;
+  /** Limits the memory of responses that clients do not read; unlimited by default. */
+  readonly unsent?: UnsentAnswers | null;
+}
+
+export class ResponseQueue {
+  readonly #stream: Connection;
+  readonly #connection: ServerConnection;
+  readonly #tools: ResponseTools;
+  readonly #times: ConnectionTimes;
+  readonly #pending: PendingResponse[] = [];
+  #writing = false;
+  #isFlushDue = false;
+
+  constructor(
+    stream: Connection,
+    connection: ServerConnection,
+    { tools, times }: { readonly tools: ResponseTools; readonly times: ConnectionTimes },
+  ) {
+    this.#stream = stream;
+    this.#connection = connection;
+    this.#tools = tools;
+    this.#times = times;
+  }
+
+  /** The number of requests whose response is not written yet. */
+  get size(): number {
+    return this.#pending.length;
+  }
+
+  /** Whether a response is partly sent, because the client has not read all of it. */
+  get isWriting(): boolean {
+    return this.#writing;
+  }
+
+  /** Adds the latest request, with or without its response. */
+  add(pending: PendingResponse): void {
+    this.#pending.push(pending);
+  }
+
+  /** Sets the response of a request that was added without one, and writes what is ready. */
+  answer(pending: PendingResponse, body: unknown): void {
+    if (body === NO_RESPONSE) {
+      this.#pending.splice(this.#pending.indexOf(pending), 1);
+      this.#connection.onAnswered();
+      if (this.size === 0) this.#connection.onIdle();
+    } else {
+      pending.body = body;
+      pending.ready = true;
+      pending.isLong = pending.stats.isLong(body);
+      pending.readyMs = this.#times.nowMs = this.#tools.clock.monotonicMs();
+    }
+    if (this.size > 1) void this.#flushSoon();
+    else this.flush();
+  }
+
+  /** Requests that waited for the same event complete together, so defer the flush and send them in one write. */
+  async #flushSoon(): Promise<void> {
+    if (this.#isFlushDue) return;
+    this.#isFlushDue = true;
+    await Promise.resolve();
+    this.#isFlushDue = false;
+    this.flush();
+  }
+
+  /** Writes the responses that are next in order. Never throws. */
+  flush(): void {
+    if (this.#writing || this.#connection.closed || this.#pending[0]?.ready !== true) return;
+    try {
+      this.#writeReady();
+    } catch (error) {
+      this.#connection.fail(error);
+    }
+  }
+
+  /**
+   * Writes the responses that are next in order, as far as the socket takes them; {@link #writeRest} continues later.
+   */
+  #writeReady(): void {
+    while (this.#pending[0]?.ready === true && !this.#connection.closed) {
+      if (this.#pending[0].isLong) return void this.#writeLong(this.#pending[0]);
+      const writer = this.#tools.buffers.acquireWriter();
+      const count = this.#encodeReady(writer);
+      const isHeld = writer.held.length > 0;
+      const done = isHeld ? 0 : this.#stream.writeNow?.(writer.buffer, writer.position) ?? 0;
+      if (isHeld || done < writer.position) return void this.#writeRest(writer, count, done);
+      this.#onWritten(writer, count);
+    }
+    if (this.size === 0) this.#connection.onIdle();
+  }
+
+  /** Encodes the responses at the front that are ready; returns how many. */
+  #encodeReady(writer: ByteWriter): number {
+    let count = 0;
+    const encodedMs = this.#times.nowMs;
+    writer.holding = holdingFor(this.#stream);
+    try {
+      for (; this.#pending[count]?.ready === true && writer.length < COALESCED_BYTES; count++) {
+        const pending = this.#pending[count]!;
+        if (pending.isLong) break;
+        const start = writer.length;
+        pending.encodedMs = encodedMs;
+        encodeResponse(writer, pending, pending.body);
+        pending.stats.onResponse(pending.body);
+        pending.body = undefined;
+        pending.stats.responseBytes += writer.length - start;
+      }
+    } catch (error) {
+      releaseHeld(writer);
+      throw error;
+    }
+    return count;
+  }
+
+  /** Encodes a long response in steps, between which other connections are served, and writes it. Never rejects. */
+  async #writeLong(pending: PendingResponse): Promise<void> {
+    this.#writing = true;
+    const writer = this.#tools.buffers.acquireWriter();
+    writer.holding = holdingFor(this.#stream);
+    pending.encodedMs = this.#times.nowMs;
+    try {
+      const steps = encodeLongResponse(writer, pending, pending.body);
+      await runSteps(steps, { loop: this.#tools, what: pending.handler.api.name });
+      pending.stats.onResponse(pending.body);
+      pending.body = undefined;
+      pending.stats.responseBytes += writer.length;
+    } catch (error) {
+      releaseHeld(writer);
+      return this.#connection.fail(error);
+    }
+    await this.#writeRest(writer, 1, 0);
+  }
+
+  /** Writes what the socket did not take at once, and then the responses that are ready by then. Never rejects. */
+  async #writeRest(writer: ByteWriter, count: number, done: number): Promise<void> {
+    this.#writing = true;
+    const unsent = this.#tools.unsent?.add(this.#unsentOf(writer));
+    try {
+      try {
+        if (writer.held.length > 0) await writeParts(this.#stream, writer);
+        else await this.#stream.write(done === 0 ? writer.written : writer.written.subarray(done));
+      } finally {
+        releaseHeld(writer);
+        if (unsent !== undefined) this.#tools.unsent?.remove(unsent);
+        this.#writing = false;
+      }
+      this.#onWritten(writer, count);
+      this.#writeReady();
+    } catch (error) {
+      this.#connection.fail(error);
+    }
+  }
+
+  #unsentOf({ length: bytes }: ByteWriter): UnsentAnswer {
+    const giveUp = () => {
+      this.#tools.refusals.write("warn", "closed a connection that does not read its responses", {
+        client: this.#connection.client,
+        bytes,
+        limit: "queued.max.response.bytes",
+      });
+      this.#connection.close();
+    };
+    return { bytes, sinceMs: this.#tools.clock.monotonicMs(), giveUp };
+  }
+
+  /** The operating system has taken the first `count` responses, which `writer` held. */
+  #onWritten(writer: ByteWriter, count: number): void {
+    const sentMs = this.#times.lastActiveMs = this.#times.nowMs = this.#tools.clock.monotonicMs();
+    for (let index = 0; index < count; index++) {
+      const pending = this.#pending[index]!;
+      pending.stats.onSent(pending, sentMs);
+    }
+    if (count === this.#pending.length) this.#pending.length = 0;
+    else this.#pending.splice(0, count);
+    this.#tools.buffers.releaseWriter(writer);
+    this.#connection.onAnswered();
+  }
+}

@@ -1,0 +1,157 @@
+/**
+ * One entry for each API that a listener serves: the versions and the handler. ApiVersions is built from these
+ * entries, so it never advertises more.
+ */
+
+import { assert } from "../core/assert.ts";
+import type { Steps } from "../core/work/steps.ts";
+import type { Address } from "../platform/network/network.ts";
+import { refusalOf, type RequestError } from "../protocol/refusals.ts";
+import type { Api, Decoded, Encodable } from "../protocol/schema.ts";
+import type { VersionRange } from "../protocol/versions.ts";
+import type { Principal } from "../security/principal.ts";
+import type { LoginGate } from "./access/login_gate.ts";
+
+/** The connection a request came over. */
+export interface ConnectionInfo {
+  /** Unique within the process. */
+  readonly id: number;
+  /** The listener's name, such as "PLAINTEXT" or "CONTROLLER". */
+  readonly listener: string;
+  /** The address that the client itself connected to. */
+  readonly local: Address;
+  readonly remote: Address;
+  /** The client as the listener has authenticated it. */
+  readonly principal: Principal;
+  /** The SASL state of the connection; null on a listener without logins. */
+  readonly gate: LoginGate | null;
+  /** Whether file data go to the socket directly, without a copy in memory. */
+  readonly sendsFiles: boolean;
+  /** The preferred maximum size of a response; unlimited by default. */
+  readonly answerBytes?: number;
+  readonly closed: boolean;
+  close(): void;
+  /** Logs that a handler failed. Returns false if the connection must close; the caller then rethrows the error. */
+  survives(error: unknown, api: Api): boolean;
+  /**
+   * Keeps the request's bytes valid, and starts no other request, until the returned function is called. A connection
+   * that closes does not keep them, so check {@link closed} first. Only connections that read from a socket have this
+   * method.
+   */
+  keepRequest?(): () => void;
+  /** Reads no requests for this time; responses are still sent. */
+  mute(durationMs: number): void;
+  /**
+   * Calls `task` once when the connection has closed, or at once if it has. Call the returned function to cancel:
+   * connections live long, and a task keeps its request in memory.
+   */
+  onClose(task: () => void): () => void;
+}
+
+/** The context of a request. */
+export interface RequestContext {
+  readonly apiVersion: number;
+  readonly correlationId: number;
+  readonly clientId: string | null;
+  readonly connection: ConnectionInfo;
+  /** When the last byte of the request was read, in monotonic milliseconds. */
+  readonly receivedMs: number;
+}
+
+/** Returned by a handler when the client expects no response (Produce with acks=0). */
+export const NO_RESPONSE = Symbol("no response");
+
+/** The final result of a handler. */
+type Answer<A extends Api> = Encodable<A["response"]> | typeof NO_RESPONSE;
+
+/**
+ * Answers one request: at once, later, or in steps between which other requests run. Steps may end with the promise
+ * of an answer. The record batches of a Produce request are views of the receive buffer, which the next read reuses:
+ * they are valid until the handler returns or first awaits. The steps of a handler whose {@link Overlap} is "same"
+ * may read them to the end, unless the connection has closed by then. All other parts of the request belong to the
+ * handler.
+ */
+export type Handle<A extends Api> = (
+  request: Decoded<A["request"]>,
+  context: RequestContext,
+) => Answer<A> | Promise<Answer<A>> | Steps<Answer<A> | Promise<Answer<A>>>;
+
+/**
+ * Which requests of the same connection may start while one is in progress. Kafka starts none, so that each sees the
+ * effects of those before. Where that makes no difference, clients that send ahead are faster:
+ * - "none", as in Kafka;
+ * - "same": more requests of the same API, when the handler has done its work once it returns or its steps end, and
+ *   only waits for others;
+ * - "all": any, when the handler changes nothing.
+ */
+export type Overlap = "none" | "same" | "all";
+
+/** An entry of the handler table. */
+export interface Handler {
+  readonly api: Api;
+  /** The versions that are served; within the declaration's. */
+  readonly versions: VersionRange;
+  /**
+   * The lowest version that ApiVersions advertises, when that is lower than the lowest served version (Produce,
+   * KAFKA-18659).
+   */
+  readonly advertisedMin: number;
+  readonly overlap: Overlap;
+  /** Whether ApiVersions lists it for Sluice's own clients only, because Kafka does not serve it there. */
+  readonly isOwn: boolean;
+  // deno-lint-ignore no-explicit-any -- each entry's own types are checked where it is made, in handler()
+  readonly handle: (request: any, context: RequestContext) => any;
+}
+
+/** Denies a whole API to a client; returns null if it is allowed. */
+export type Guard = (context: RequestContext) => RequestError | null;
+
+/** Creates an entry; `versions` defaults to all declared versions. */
+export function handler<A extends Api>(
+  api: A,
+  handle: Handle<A>,
+  options: {
+    readonly versions?: VersionRange;
+    readonly advertisedMin?: number;
+    readonly overlap?: Overlap;
+    readonly isOwn?: boolean;
+    readonly needs?: Guard;
+  } = {},
+): Handler {
+  const versions = options.versions ?? api.request.versions;
+  assert(
+    versions.min >= api.request.versions.min && versions.max <= api.request.versions.max,
+    `${api.name} is declared for versions ${api.request.versions.min}-${api.request.versions.max}`,
+  );
+  const { advertisedMin = versions.min, overlap = "none", isOwn = false, needs } = options;
+  const guardedHandle = needs === undefined ? handle : guarded(api, needs, handle);
+  return { api, versions, advertisedMin, overlap, isOwn, handle: guardedHandle };
+}
+
+function guarded<A extends Api>(api: A, needs: Guard, handle: Handle<A>): Handle<A> {
+  return (request, context) => {
+    const refusal = needs(context);
+    return refusal === null ? handle(request, context) : refusalOf(api, request, refusal);
+  };
+}
+
+/** The APIs that one listener serves, by key. */
+export class HandlerTable {
+  readonly #byKey: (Handler | undefined)[] = [];
+
+  constructor(handlers: Iterable<Handler>) {
+    for (const one of handlers) {
+      assert(this.#byKey[one.api.key] === undefined, `API ${one.api.key} must be registered once`);
+      this.#byKey[one.api.key] = one;
+    }
+  }
+
+  get(apiKey: number): Handler | undefined {
+    return this.#byKey[apiKey];
+  }
+
+  /** All entries in the order of their keys. */
+  get handlers(): Handler[] {
+    return this.#byKey.filter((one) => one !== undefined);
+  }
+}

@@ -1,0 +1,46 @@
+/**
+ * Limits how many connections the broker and each of its listeners accept per second (KIP-612). Connections above the
+ * limit are not refused: they wait in their order, as in Kafka.
+ */
+
+import { type QuotaWindows, SampledRate } from "../../security/quota/sampled_rate.ts";
+
+/** The current values of `max.connection.creation.rate`; `Infinity` is no limit. */
+export interface AcceptLimits {
+  /** For all listeners together; `Infinity` for the one between brokers, which clients must not delay. */
+  readonly broker: number;
+  readonly listener: number;
+}
+
+export class AcceptRate {
+  readonly #windows: QuotaWindows;
+  readonly #limits: (listener: string) => AcceptLimits;
+  /** By listener; the rate of the whole broker is under null. */
+  readonly #rates = new Map<string | null, SampledRate>();
+
+  constructor(windows: QuotaWindows, limits: (listener: string) => AcceptLimits) {
+    this.#windows = windows;
+    this.#limits = limits;
+  }
+
+  /** Counts a connection; returns how long it must wait before it is served, in milliseconds: at most one window. */
+  take(listener: string, nowMs: number): number {
+    const limits = this.#limits(listener);
+    return Math.max(this.#record(null, limits.broker, nowMs), this.#record(listener, limits.listener, nowMs));
+  }
+
+  /** Reverts {@link take} for a connection that is not served after all. */
+  giveBack(listener: string, nowMs: number): void {
+    const limits = this.#limits(listener);
+    if (limits.broker !== Infinity) this.#rates.get(null)?.record(-1, nowMs);
+    if (limits.listener !== Infinity) this.#rates.get(listener)?.record(-1, nowMs);
+  }
+
+  #record(key: string | null, limit: number, nowMs: number): number {
+    if (limit === Infinity) return 0;
+    let rate = this.#rates.get(key);
+    if (rate === undefined) this.#rates.set(key, rate = new SampledRate(this.#windows));
+    rate.record(1, nowMs);
+    return Math.min(rate.waitMs(limit, nowMs), this.#windows.sizeMs);
+  }
+}

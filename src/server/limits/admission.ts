@@ -1,0 +1,65 @@
+/**
+ * Decides which connections a server accepts when it reaches its limits. Other brokers may always connect: without
+ * their fetches, replicas would fall out of sync while the load is high. So a few connections above the limits may send
+ * their first request, which shows whether they come from brokers.
+ */
+
+import type { ByteReader } from "../../core/bytes/bytes.ts";
+import { canonicalHost } from "../../security/acl/hosts.ts";
+
+/** How many connections above the limits are reserved for brokers. */
+const RESERVED_FOR_BROKERS = 64;
+/** The timeout for the first request of such a connection, in milliseconds. */
+export const FIRST_REQUEST_TIMEOUT_MS = 2_000;
+
+/** The current limits. */
+export interface AdmissionLimits {
+  readonly maxConnections: number;
+  readonly maxConnectionsPerIp: number;
+  /** `max.connections` of one listener; unlimited by default. */
+  readonly maxConnectionsOf?: (listener: string) => number;
+  /** `max.connections.per.ip.overrides` by address, in the form of {@link canonicalHost}. */
+  readonly perIpOverrides?: ReadonlyMap<string, number>;
+}
+
+export type Admission =
+  | { readonly kind: "any" }
+  /** Only a broker may stay; `limit` is the config whose limit is exceeded. */
+  | { readonly kind: "broker"; readonly limit: string }
+  | { readonly kind: "none"; readonly limit: string };
+
+/** A new connection. The counts include it. */
+export interface NewConnection {
+  readonly ip: string;
+  readonly listener: string;
+  /** Connections from the same address. */
+  readonly fromIp: number;
+  /** Connections to the same listener. */
+  readonly overListener: number;
+  readonly count: number;
+}
+
+/** Decides about a connection that has just been accepted. */
+export function admissionOf(limits: AdmissionLimits, one: NewConnection): Admission {
+  const perIp = limits.perIpOverrides?.get(canonicalHost(one.ip)) ?? limits.maxConnectionsPerIp;
+  const excess = {
+    "max.connections.per.ip": one.fromIp - perIp,
+    [`listener.name.${one.listener.toLowerCase()}.max.connections`]: one.overListener -
+      (limits.maxConnectionsOf?.(one.listener) ?? Infinity),
+    "max.connections": one.count - limits.maxConnections,
+  };
+  const beyond = Math.max(...Object.values(excess));
+  if (beyond <= 0) return { kind: "any" };
+  const limit = Object.keys(excess).find((name) => excess[name]! > 0)!;
+  return { kind: beyond <= RESERVED_FOR_BROKERS ? "broker" : "none", limit };
+}
+
+/** Whether the client id of a request is that of a broker. The position of `frame` does not change. */
+export function isFromBroker(frame: ByteReader): boolean {
+  const { position } = frame;
+  // The client id follows the API key, the version and the correlation id.
+  frame.position = position + 8;
+  const clientId = frame.readNullableString();
+  frame.position = position;
+  return /^broker-\d+/.test(clientId ?? "");
+}

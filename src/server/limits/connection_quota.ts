@@ -1,0 +1,80 @@
+/** Limits how many connections per second each client address may open (KIP-612). */
+
+import type { Logger } from "../../core/logger.ts";
+import { canonicalHost } from "../../security/acl/hosts.ts";
+import { hostsIn } from "../../security/quota/entities.ts";
+import type { HostAddresses } from "../../security/quota/host_addresses.ts";
+import { type QuotaWindows, SampledRate } from "../../security/quota/sampled_rate.ts";
+import type { QuotaMap } from "./client_quotas.ts";
+
+const KIND = "connection_creation_rate";
+/** How many addresses are measured at a time. */
+const MAX_MEASURED = 10_000;
+
+export class ConnectionQuota {
+  /** How many connections were refused. */
+  heldBack = 0;
+  readonly #windows: QuotaWindows;
+  readonly #hosts: HostAddresses;
+  readonly #logger: Logger;
+  #quotas: QuotaMap | undefined;
+  /** By address; the default is under null. */
+  readonly #limits = new Map<string | null, number>();
+  readonly #rates = new Map<string, SampledRate>();
+
+  constructor(windows: QuotaWindows, tools: { readonly hosts: HostAddresses; readonly logger: Logger }) {
+    this.#windows = windows;
+    this.#hosts = tools.hosts;
+    this.#logger = tools.logger;
+  }
+
+  /** Applies the quotas of a metadata image. Quotas for host names apply once the names are resolved. */
+  useQuotas(quotas: QuotaMap): void {
+    this.#quotas = quotas;
+    this.#setLimits(quotas);
+    const hosts = hostsIn([...quotas.values()].map(({ entity }) => entity));
+    if (hosts.some((host) => this.#hosts.of(host) === undefined)) void this.#lookUp(hosts, quotas);
+  }
+
+  async #lookUp(hosts: readonly string[], quotas: QuotaMap): Promise<void> {
+    const unknown = await this.#hosts.find(hosts);
+    if (this.#quotas !== quotas) return;
+    this.#setLimits(quotas);
+    if (unknown.length === 0) return;
+    this.#logger.warn("cannot resolve hosts that have a quota; retrying at the next change of any quota", {
+      hosts: unknown.join(", "),
+    });
+  }
+
+  #setLimits(quotas: QuotaMap): void {
+    this.#limits.clear();
+    for (const { entity, limits } of quotas.values()) {
+      const ip = entity.find(({ entityType }) => entityType === "ip");
+      const limit = limits.get(KIND);
+      if (ip === undefined || limit === undefined) continue;
+      const address = ip.entityName === null ? null : this.#hosts.of(ip.entityName);
+      if (address !== undefined) this.#limits.set(address, limit);
+    }
+    if (this.#limits.size === 0) this.#rates.clear();
+  }
+
+  /** Counts a connection; returns after how many milliseconds to close it, or 0 when it may stay. */
+  take(host: string, nowMs: number): number {
+    if (this.#limits.size === 0) return 0;
+    const address = canonicalHost(host);
+    const limit = this.#limits.get(address) ?? this.#limits.get(null);
+    if (limit === undefined) return 0;
+    let rate = this.#rates.get(address);
+    if (rate === undefined) {
+      if (this.#rates.size >= MAX_MEASURED) this.#rates.delete(this.#rates.keys().next().value!);
+      this.#rates.set(address, rate = new SampledRate(this.#windows));
+    }
+    rate.record(1, nowMs);
+    const waitMs = Math.min(rate.waitMs(limit, nowMs), this.#windows.sizeMs);
+    if (waitMs === 0) return 0;
+    // Refused connections do not count; otherwise a client that keeps trying could never connect again.
+    rate.record(-1, nowMs);
+    this.heldBack++;
+    return waitMs;
+  }
+}

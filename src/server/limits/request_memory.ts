@@ -1,0 +1,140 @@
+/**
+ * Limits the memory of large requests while they arrive (`queued.max.request.bytes`). Above the limit a new request is
+ * not read until others are done; small requests wait for a shorter time than large ones. While requests wait, clients
+ * that have stopped in the middle of a request are disconnected. Ordinary requests have a limit of their own, so they
+ * never wait for the few very large ones.
+ */
+
+import type { Clock, Timer, Timers } from "../../platform/platform.ts";
+
+/** Requests up to this size, in bytes, are not limited: every connection has a buffer for them. */
+export const FREE_REQUEST_BYTES = 64 * 1024;
+/** The largest ordinary request: a batch of `max.message.bytes` and its envelope. */
+const ORDINARY_BYTES = 1024 * 1024 + 64 * 1024;
+/** The fraction of the memory for ordinary requests. */
+const ORDINARY_SHARE = 0.25;
+/** How long a client may send nothing in the middle of a request while others wait, in milliseconds. */
+const STALL_TIMEOUT_MS = 3_000;
+const CHECK_INTERVAL_MS = 1_000;
+/** Small requests may overtake large ones: this many bytes count as arriving one millisecond later. */
+const BYTES_PER_MS = 10 * 1024;
+
+/** The connection that a request comes over. */
+export interface Sender {
+  /** When the client last sent data, or when the server last paused reading from it, in monotonic milliseconds. */
+  readonly lastActiveMs: number;
+  /** Closes the connection, because others wait for the memory of its request. */
+  giveUp(heldBytes: number): void;
+}
+
+/** The memory of a request that has begun to arrive. */
+export interface MemoryClaim {
+  readonly bytes: number;
+  readonly sender: Sender;
+  /** The order of waiting requests: the earliest goes first. In monotonic milliseconds. */
+  readonly turnMs: number;
+  /** Called when the memory is granted; null afterwards. */
+  wake: (() => void) | null;
+}
+
+/** The requests of one size class. The next one is granted its memory while those in progress are below the limit. */
+class SizeClass {
+  readonly granted = new Set<MemoryClaim>();
+  readonly waiting = new Set<MemoryClaim>();
+  readonly #maxBytes: number;
+  #bytes = 0;
+
+  constructor(maxBytes: number) {
+    this.#maxBytes = maxBytes;
+  }
+
+  add(claim: MemoryClaim): void {
+    this.waiting.add(claim);
+    this.#admit();
+  }
+
+  remove(claim: MemoryClaim): void {
+    this.waiting.delete(claim);
+    if (this.granted.delete(claim)) this.#bytes -= claim.bytes;
+    this.#admit();
+  }
+
+  #admit(): void {
+    while (this.waiting.size > 0 && this.#bytes < this.#maxBytes) {
+      const claim = firstOf(this.waiting);
+      this.waiting.delete(claim);
+      this.granted.add(claim);
+      this.#bytes += claim.bytes;
+      const { wake } = claim;
+      claim.wake = null;
+      wake?.();
+    }
+  }
+}
+
+/** The claim that is granted next; `claims` has at least one. */
+function firstOf(claims: Iterable<MemoryClaim>): MemoryClaim {
+  let first: MemoryClaim | undefined;
+  for (const claim of claims) if (first === undefined || claim.turnMs < first.turnMs) first = claim;
+  return first!;
+}
+
+export class RequestMemory {
+  readonly #parts: { readonly clock: Clock; readonly timers: Timers };
+  readonly #ordinary: SizeClass;
+  readonly #large: SizeClass;
+  #timer: Timer | null = null;
+
+  /** `maxBytes` of 0 or less set no limit, as in Kafka. */
+  constructor(maxBytes: number, parts: { readonly clock: Clock; readonly timers: Timers }) {
+    const limit = maxBytes <= 0 ? Infinity : maxBytes;
+    this.#parts = parts;
+    this.#ordinary = new SizeClass(limit * ORDINARY_SHARE);
+    this.#large = new SizeClass(limit * (1 - ORDINARY_SHARE));
+  }
+
+  /** Requests memory. `wake` is called when it is granted, which may be at once. */
+  claim(bytes: number, sender: Sender, wake: () => void): MemoryClaim {
+    const turnMs = this.#parts.clock.monotonicMs() + bytes / BYTES_PER_MS;
+    const claim: MemoryClaim = { bytes, sender, turnMs, wake };
+    this.#classOf(claim).add(claim);
+    if (claim.wake !== null) this.#watch();
+    return claim;
+  }
+
+  /** Returns the memory of a request that is done, or whose connection has closed. */
+  release(claim: MemoryClaim): void {
+    this.#classOf(claim).remove(claim);
+  }
+
+  close(): void {
+    this.#timer?.cancel();
+    this.#timer = null;
+  }
+
+  #classOf({ bytes }: MemoryClaim): SizeClass {
+    return bytes <= ORDINARY_BYTES ? this.#ordinary : this.#large;
+  }
+
+  #watch(): void {
+    const { clock, timers } = this.#parts;
+    const dueMs = clock.monotonicMs() + CHECK_INTERVAL_MS;
+    this.#timer ??= timers.after(CHECK_INTERVAL_MS, () => {
+      this.#timer = null;
+      const nowMs = clock.monotonicMs();
+      // After a long turn of the event loop, clients may have sent data that are not read yet.
+      if (nowMs - dueMs < CHECK_INTERVAL_MS) this.#dropStalled(nowMs - STALL_TIMEOUT_MS);
+      if (this.#ordinary.waiting.size + this.#large.waiting.size > 0) this.#watch();
+    });
+  }
+
+  /** Closes connections that delay others and have sent nothing since `sinceMs`. */
+  #dropStalled(sinceMs: number): void {
+    for (const one of [this.#ordinary, this.#large]) {
+      if (one.waiting.size === 0) continue;
+      for (const { sender, bytes } of [...one.granted]) {
+        if (sender.lastActiveMs < sinceMs) sender.giveUp(bytes);
+      }
+    }
+  }
+}

@@ -1,0 +1,80 @@
+/**
+ * Limits the memory of responses that clients do not read (`queued.max.response.bytes`): one slow reader needs little,
+ * but hundreds need a lot. The less memory is left, the fewer records a response contains. Above the limit, connections
+ * that have read nothing for some seconds are closed; above twice the limit, also those that have waited longest.
+ */
+
+import type { Clock, Timer, Timers } from "../../platform/platform.ts";
+
+/** How long a client may read nothing while the limit is exceeded, in milliseconds. */
+const STALL_TIMEOUT_MS = 5_000;
+const CHECK_INTERVAL_MS = 1_000;
+/** Each response may use this fraction of the remaining memory. */
+const SHARE_OF_ROOM = 1 / 16;
+/** The size that every response may have, in bytes. */
+const MIN_ANSWER_BYTES = 64 * 1024;
+
+/** A response that a client has not read completely. */
+export interface UnsentAnswer {
+  readonly bytes: number;
+  readonly sinceMs: number;
+  /** Closes the connection. */
+  giveUp(): void;
+}
+
+export class UnsentAnswers {
+  readonly #maxBytes: number;
+  readonly #parts: { readonly clock: Clock; readonly timers: Timers };
+  /** The longest waiting first. */
+  readonly #answers = new Set<UnsentAnswer>();
+  #bytes = 0;
+  #timer: Timer | null = null;
+
+  constructor(maxBytes: number, parts: { readonly clock: Clock; readonly timers: Timers }) {
+    this.#maxBytes = maxBytes;
+    this.#parts = parts;
+  }
+
+  /** The preferred maximum size of the next response. */
+  get answerBytes(): number {
+    return Math.max(MIN_ANSWER_BYTES, (this.#maxBytes - this.#bytes) * SHARE_OF_ROOM);
+  }
+
+  /** Adds a response, which counts until it is removed, and returns it. */
+  add(answer: UnsentAnswer): UnsentAnswer {
+    this.#answers.add(answer);
+    this.#bytes += answer.bytes;
+    if (this.#bytes > this.#maxBytes) {
+      this.#dropWhile(() => this.#bytes > 2 * this.#maxBytes);
+      this.#watch();
+    }
+    return answer;
+  }
+
+  /** Called when the client has read the response, or its connection has closed. */
+  remove(answer: UnsentAnswer): void {
+    if (this.#answers.delete(answer)) this.#bytes -= answer.bytes;
+  }
+
+  close(): void {
+    this.#timer?.cancel();
+    this.#timer = null;
+  }
+
+  #watch(): void {
+    this.#timer ??= this.#parts.timers.after(CHECK_INTERVAL_MS, () => {
+      this.#timer = null;
+      const oldest = this.#parts.clock.monotonicMs() - STALL_TIMEOUT_MS;
+      this.#dropWhile(({ sinceMs }) => this.#bytes > this.#maxBytes && sinceMs <= oldest);
+      if (this.#bytes > this.#maxBytes) this.#watch();
+    });
+  }
+
+  #dropWhile(isDropped: (answer: UnsentAnswer) => boolean): void {
+    for (const answer of this.#answers) {
+      if (this.#answers.size === 1 || !isDropped(answer)) return;
+      this.remove(answer);
+      answer.giveUp();
+    }
+  }
+}

@@ -1,0 +1,91 @@
+/**
+ * The ApiVersions handler (18). It is built from the handler table that it describes, so the two cannot differ. KIP-35,
+ * KIP-511 (client name and version), KIP-584 (features), KIP-1242 (clients that reached another node than intended).
+ */
+
+import { ErrorCode } from "../../protocol/error_codes.ts";
+import {
+  apiVersions,
+  type ApiVersionsRequest,
+  type ApiVersionsResponse,
+} from "../../protocol/messages/18_api_versions.ts";
+import { loginHandlers } from "../access/login_handlers.ts";
+import { type Handler, handler, HandlerTable } from "../handlers.ts";
+
+/** A feature and the levels this node supports. */
+export interface SupportedFeature {
+  readonly name: string;
+  readonly minVersion: number;
+  readonly maxVersion: number;
+}
+
+/** The features that ApiVersions reports beside the APIs. */
+export interface Features {
+  readonly supported: readonly SupportedFeature[];
+  /** The cluster's finalized levels by feature name; those at level 0 are omitted from responses. */
+  readonly finalized: ReadonlyMap<string, number>;
+  /** The metadata offset of the finalized levels; -1 when unknown. */
+  readonly finalizedEpoch: number;
+}
+
+/** The software name of Sluice's own client. */
+const OWN_CLIENT = "sluice";
+
+/** What KIP-511 allows as a client's software name and version. */
+const SOFTWARE_NAME = /^[a-zA-Z0-9](?:[a-zA-Z0-9\-.]*[a-zA-Z0-9])?$/;
+
+/** The responding node. From v5 a client can specify the node that it expects, and other nodes return an error. */
+export interface ServedBy {
+  readonly clusterId: string;
+  readonly nodeId: number;
+}
+
+function versionsErrorCode(
+  request: ApiVersionsRequest,
+  apiVersion: number,
+  servedBy: ServedBy | null,
+): number {
+  const { clientSoftwareName, clientSoftwareVersion, clusterId, nodeId } = request;
+  const isNamed = SOFTWARE_NAME.test(clientSoftwareName) && SOFTWARE_NAME.test(clientSoftwareVersion);
+  const isWhole = (clusterId === null) === (nodeId === -1);
+  if (apiVersion >= 3 && !(isNamed && isWhole)) return ErrorCode.INVALID_REQUEST;
+  const isMeant = clusterId === null || servedBy === null ||
+    (clusterId === servedBy.clusterId && nodeId === servedBy.nodeId);
+  return isMeant ? ErrorCode.NONE : ErrorCode.REBOOTSTRAP_REQUIRED;
+}
+
+/**
+ * A handler table of `handlers`, the login handlers, and the ApiVersions handler that describes it. Without `servedBy`, as
+ * on the listeners of controllers, clients that expect another node are not refused.
+ */
+export function handlerTable(
+  handlers: readonly Handler[],
+  features: () => Features,
+  servedBy: ServedBy | null = null,
+): HandlerTable {
+  const describe = handler(apiVersions, (request, context): ApiVersionsResponse => {
+    const errorCode = versionsErrorCode(request, context.apiVersion, servedBy);
+    if (errorCode !== ErrorCode.NONE) return { errorCode, apiKeys: [] };
+    const { supported, finalized, finalizedEpoch } = features();
+    // Below v4 a feature with minimum 0 would break old Java clients (KAFKA-17492).
+    const shown = supported.filter((one) => context.apiVersion >= 4 || one.minVersion > 0);
+    return {
+      errorCode: ErrorCode.NONE,
+      apiKeys: request.clientSoftwareName === OWN_CLIENT ? apiKeys : kafkaKeys,
+      supportedFeatures: shown,
+      finalizedFeaturesEpoch: finalizedEpoch,
+      finalizedFeatures: [...finalized]
+        .filter(([, level]) => level !== 0)
+        .map(([name, level]) => ({ name, maxVersionLevel: level, minVersionLevel: level })),
+    };
+  });
+  const apis = new HandlerTable([...handlers, ...loginHandlers, describe]);
+  const entryOf = ({ api, advertisedMin, versions }: Handler) => ({
+    apiKey: api.key,
+    minVersion: advertisedMin,
+    maxVersion: versions.max,
+  });
+  const apiKeys = apis.handlers.map(entryOf);
+  const kafkaKeys = apis.handlers.filter(({ isOwn }) => !isOwn).map(entryOf);
+  return apis;
+}

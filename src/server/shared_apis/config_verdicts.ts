@@ -1,0 +1,35 @@
+/**
+ * Handles a request to alter configs in which this node decides some resources and the controller decides the others.
+ */
+
+import type { alterConfigs, AlterConfigsResponse } from "../../protocol/messages/33_alter_configs.ts";
+import type { incrementalAlterConfigs } from "../../protocol/messages/44_incremental_alter_configs.ts";
+import type { Decoded } from "../../protocol/schema.ts";
+
+export type AlterRequest =
+  | Decoded<typeof alterConfigs.request>
+  | Decoded<typeof incrementalAlterConfigs.request>;
+export type AlterAnswer = AlterConfigsResponse;
+export type AlteredResource = AlterRequest["resources"][number];
+
+/** The result for one resource. */
+export type Verdict = Pick<AlterAnswer["responses"][number], "errorCode" | "errorMessage">;
+
+/** Combines the verdicts with the answers of `ask` for all other resources, in the order of the request. */
+export async function withVerdicts<R extends AlterRequest>(
+  request: R,
+  verdicts: ReadonlyMap<AlteredResource, Verdict>,
+  ask: (request: R) => Promise<AlterAnswer>,
+): Promise<AlterAnswer> {
+  if (verdicts.size === 0) return await ask(request);
+  const others = (request.resources as readonly AlteredResource[]).filter((one) => !verdicts.has(one));
+  const answer = others.length === 0 ? { responses: [] } : await ask({ ...request, resources: others });
+  const answered = answer.responses.values();
+  const responses = request.resources.map((resource) => {
+    const verdict = verdicts.get(resource);
+    if (verdict === undefined) return answered.next().value!;
+    const { resourceType, resourceName } = resource;
+    return { resourceType, resourceName, ...verdict };
+  });
+  return { ...answer, responses };
+}

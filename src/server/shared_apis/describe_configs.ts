@@ -1,0 +1,154 @@
+/**
+ * Builds DescribeConfigs (32) responses, for both brokers and controllers: every config of a resource with its value,
+ * source, type, synonyms and documentation.
+ */
+
+import type { BrokerConfig } from "../../config/broker_config.ts";
+import {
+  type ConfigRow,
+  describeBroker,
+  describeClientMetrics,
+  describeClusterDefaults,
+  describeGroup,
+  describeTopic,
+} from "../../config/changes/describe.ts";
+import { fitsString } from "../../core/bytes/bytes.ts";
+import { eachOnceInSteps } from "../../core/collections/lists.ts";
+import type { Logger } from "../../core/logger.ts";
+import { mapSteps, type PlainSteps } from "../../core/work/steps.ts";
+import { isFlexible } from "../../protocol/codec.ts";
+import { ErrorCode } from "../../protocol/error_codes.ts";
+import {
+  describeConfigs,
+  type DescribeConfigsRequest,
+  type DescribeConfigsResponse,
+} from "../../protocol/messages/32_describe_configs.ts";
+import type { Access, Asker } from "../access/access.ts";
+import { configsError } from "../access/config_access.ts";
+import { loggerRows } from "./loggers.ts";
+
+type Result = DescribeConfigsResponse["results"][number];
+type Resource = DescribeConfigsRequest["resources"][number];
+
+/** The protocol's types of resources. */
+const ResourceType = { TOPIC: 2, BROKER: 4, BROKER_LOGGER: 8, CLIENT_METRICS: 16, GROUP: 32 } as const;
+
+/** Where a node finds configs. */
+export interface ConfigSource {
+  readonly access: Access;
+  readonly nodeId: number;
+  readonly logger: Logger;
+  readonly config: BrokerConfig;
+  readonly isTopicName: (name: string) => boolean;
+  readonly hasTopic: (name: string) => boolean;
+  /** The dynamic configs of a resource in the metadata. */
+  readonly configsOf: (type: number, name: string) => ReadonlyMap<string, string>;
+}
+
+/** The client, and the version of its request. */
+export type DescribeAsker = Asker & { readonly apiVersion: number };
+
+/** The result for each requested resource. */
+export function* describeConfigsOf(
+  source: ConfigSource,
+  request: DescribeConfigsRequest,
+  asker: DescribeAsker,
+): PlainSteps<DescribeConfigsResponse> {
+  const resources = yield* eachOnceInSteps(request.resources, JSON.stringify);
+  return { results: yield* mapSteps(resources, describer(source, request, asker)) };
+}
+
+function describer(source: ConfigSource, request: DescribeConfigsRequest, asker: DescribeAsker) {
+  const { apiVersion } = asker;
+  /** Most topics have no config overrides, so they share one description. */
+  const shared = new Map<string, Result["configs"]>();
+  return (resource: Resource): Result => {
+    const { resourceType, resourceName, configurationKeys } = resource;
+    const error = configsError(source.access, asker, { ...resource, operation: "DESCRIBE_CONFIGS" });
+    if (error !== null) return { resourceType, resourceName, configs: [], ...error };
+    const isPlain = resourceType === ResourceType.TOPIC && source.hasTopic(resourceName) &&
+      source.configsOf(resourceType, resourceName).size === 0;
+    const kind = isPlain ? JSON.stringify(configurationKeys) : "";
+    let configs = isPlain ? shared.get(kind) : undefined;
+    if (configs === undefined) {
+      const rows = rowsOf(source, resource);
+      if (!Array.isArray(rows)) return { resourceType, resourceName, configs: [], ...rows };
+      const keys = new Set(configurationKeys);
+      const wanted = keys.size === 0 ? null : keys;
+      configs = rows
+        .filter((row) => wanted === null || wanted.has(row.name))
+        .map((row) => describeRow(row, { ...request, apiVersion }));
+      if (isPlain) shared.set(kind, configs);
+    }
+    return { errorCode: ErrorCode.NONE, errorMessage: "", resourceType, resourceName, configs };
+  };
+}
+
+function describeRow(
+  row: ConfigRow,
+  request: DescribeConfigsRequest & { readonly apiVersion: number },
+): Result["configs"][number] {
+  const hasRoom = isFlexible(describeConfigs.response, request.apiVersion);
+  /** Early API versions limit the string length, so a longer value, from a file or an older node, is omitted. */
+  const shown = (value: string | null) => value === null || hasRoom || fitsString(value) ? value : null;
+  return {
+    name: row.name,
+    value: shown(row.value),
+    readOnly: row.isReadOnly,
+    configSource: row.source,
+    isSensitive: row.isSensitive,
+    synonyms: request.includeSynonyms ? row.synonyms.map((one) => ({ ...one, value: shown(one.value) })) : [],
+    configType: row.type,
+    documentation: request.includeDocumentation ? row.documentation : null,
+  };
+}
+
+function rowsOf(
+  { config, nodeId, ...source }: ConfigSource,
+  { resourceType, resourceName }: Resource,
+): ConfigRow[] | { errorCode: number; errorMessage: string } {
+  switch (resourceType) {
+    case ResourceType.TOPIC:
+      if (!source.isTopicName(resourceName)) {
+        return {
+          errorCode: ErrorCode.INVALID_TOPIC_EXCEPTION,
+          errorMessage: `describe configs: invalid topic name "${resourceName}"`,
+        };
+      }
+      if (!source.hasTopic(resourceName)) {
+        return {
+          errorCode: ErrorCode.UNKNOWN_TOPIC_OR_PARTITION,
+          errorMessage: `describe configs: unknown topic "${resourceName}"`,
+        };
+      }
+      return describeTopic(config, source.configsOf(resourceType, resourceName));
+    case ResourceType.BROKER:
+      if (resourceName === "") return describeClusterDefaults(config);
+      if (resourceName === String(nodeId)) return describeBroker(config);
+      return {
+        errorCode: ErrorCode.INVALID_REQUEST,
+        errorMessage:
+          `describe configs: this is broker ${nodeId}; send the request to broker "${resourceName}"`,
+      };
+    case ResourceType.BROKER_LOGGER:
+      return resourceName === String(nodeId) ? loggerRows(source.logger) : {
+        errorCode: ErrorCode.INVALID_REQUEST,
+        errorMessage: `describe configs: this is broker ${nodeId}, not "${resourceName}"`,
+      };
+    case ResourceType.GROUP:
+      if (resourceName === "") return nameless("group");
+      return describeGroup(config, source.configsOf(resourceType, resourceName));
+    case ResourceType.CLIENT_METRICS:
+      if (resourceName === "") return nameless("subscription to client metrics");
+      return describeClientMetrics(source.configsOf(resourceType, resourceName));
+    default:
+      return {
+        errorCode: ErrorCode.INVALID_REQUEST,
+        errorMessage: `describe configs: unknown resource type ${resourceType}`,
+      };
+  }
+}
+
+function nameless(kind: string): { errorCode: number; errorMessage: string } {
+  return { errorCode: ErrorCode.INVALID_REQUEST, errorMessage: `describe configs: a ${kind} needs a name` };
+}

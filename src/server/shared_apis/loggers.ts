@@ -1,0 +1,102 @@
+/**
+ * Lets Kafka's tools see and change the log level of a node (resource type BROKER_LOGGER, KIP-412). There is one
+ * logger, `root`. A changed level lasts until the process exits.
+ */
+
+import { AlterOperation, hasRepeatedKeys } from "../../config/changes/alter.ts";
+import { type ConfigRow, ConfigSource } from "../../config/changes/describe.ts";
+import type { Logger, LogLevel } from "../../core/logger.ts";
+import { ErrorCode } from "../../protocol/error_codes.ts";
+import type { IncrementalAlterConfigsRequest } from "../../protocol/messages/44_incremental_alter_configs.ts";
+import type { Access, Asker } from "../access/access.ts";
+import { configsError } from "../access/config_access.ts";
+import type { AlteredResource, Verdict } from "./config_verdicts.ts";
+
+/** Log levels by Kafka's names, in the order in which its error messages list them. */
+const levels: Readonly<Record<string, LogLevel>> = {
+  DEBUG: "debug",
+  ERROR: "error",
+  FATAL: "fatal",
+  INFO: "info",
+  TRACE: "trace",
+  WARN: "warning",
+};
+
+/** The protocol's type of the resource. */
+const BROKER_LOGGER = 8;
+const ROOT = "root";
+
+/** The loggers whose level can be changed. */
+export function loggerRows({ threshold }: Logger): ConfigRow[] {
+  if (threshold === undefined) return [];
+  const value = Object.keys(levels).find((name) => levels[name] === threshold.level)!;
+  const source = ConfigSource.dynamicBrokerLogger;
+  const rest = { isReadOnly: false, isSensitive: false, type: 0, documentation: "", synonyms: [] };
+  return [{ name: ROOT, value, source, ...rest }];
+}
+
+type Change = IncrementalAlterConfigsRequest["resources"][number]["configs"][number];
+
+/** The result for one resource of a request to alter configs; null if the resource is not a logger. */
+export function loggersVerdict(
+  node: { readonly nodeId: number; readonly logger: Logger; readonly access: Access },
+  resource: AlteredResource,
+  { asker, validateOnly }: { readonly asker: Asker; readonly validateOnly: boolean },
+): Verdict | null {
+  const { resourceType, resourceName } = resource;
+  if (resourceType !== BROKER_LOGGER) return null;
+  const configs = resource.configs.flatMap((one) => "configOperation" in one ? [one] : []);
+  // AlterConfigs replaces all configs of a resource, which loggers do not support: the controller refuses it.
+  if (configs.length < resource.configs.length) return null;
+  const error = configsError(node.access, asker, {
+    resourceType,
+    resourceName,
+    operation: "ALTER_CONFIGS",
+  });
+  if (error !== null) return error;
+  return alterLoggers(node, { resourceName, configs }, validateOnly);
+}
+
+/** Sets the levels of the loggers of this node, or returns an error. */
+function alterLoggers(
+  { nodeId, logger }: { readonly nodeId: number; readonly logger: Logger },
+  { resourceName, configs }: { readonly resourceName: string; readonly configs: readonly Change[] },
+  validateOnly: boolean,
+): Verdict {
+  const invalid = (errorMessage: string) => ({ errorCode: ErrorCode.INVALID_REQUEST, errorMessage });
+  if (!/^[+-]?\d+$/.test(resourceName)) {
+    return invalid(`Node id must be an integer, but it is: ${resourceName}`);
+  }
+  if (Number(resourceName) !== nodeId) {
+    return invalid(`Unexpected node id. Expected ${nodeId}, but received ${Number(resourceName)}`);
+  }
+  if (hasRepeatedKeys(configs)) return invalid("Error due to duplicate config keys");
+  for (const { name, configOperation, value } of configs) {
+    if (configOperation !== AlterOperation.set && configOperation !== AlterOperation.delete) {
+      return invalid(`${operationName(configOperation)} is not allowed for the BROKER_LOGGER resource`);
+    }
+    if (name !== ROOT || logger.threshold === undefined) {
+      return { errorCode: ErrorCode.INVALID_CONFIG, errorMessage: `Logger ${name} does not exist!` };
+    }
+    if (configOperation === AlterOperation.delete) {
+      return invalid("Removing the log level of the root logger is not allowed");
+    }
+    if (value === null) return invalid(`Null value not supported for : ${name}`);
+    const level = Object.hasOwn(levels, value) ? levels[value] : undefined;
+    if (level === undefined) {
+      const errorMessage =
+        `Cannot set the log level of ${name} to ${value} as it is not a supported log level. ` +
+        `Valid log levels are ${Object.keys(levels).join(", ")}`;
+      return { errorCode: ErrorCode.INVALID_CONFIG, errorMessage };
+    }
+    if (validateOnly) continue;
+    logger.threshold.level = level;
+    logger.warn("changed the log level", { level });
+  }
+  return { errorCode: ErrorCode.NONE, errorMessage: null };
+}
+
+function operationName(operation: number): string {
+  const known = Object.entries(AlterOperation).find(([, number]) => number === operation);
+  return known === undefined ? `Unknown operation type ${operation}` : `${known[0].toUpperCase()} operation`;
+}

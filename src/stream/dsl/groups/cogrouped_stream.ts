@@ -1,0 +1,82 @@
+/** Several streams with one aggregate for each key (KIP-150). */
+
+import { mappingValues, passing } from "../../steps/stateless.ts";
+import { classes } from "../classes.ts";
+import type { GroupedStream } from "./grouped_stream.ts";
+import type { KTable } from "../ktable.ts";
+import type { StoreOptions, StreamParts } from "../parts.ts";
+import type { SessionWindows, Windowed, Windows } from "./windows.ts";
+
+interface Member<A> {
+  readonly placed: StreamParts;
+  // deno-lint-ignore no-explicit-any -- The types are those of its stream.
+  readonly aggregator: (aggregate: A, value: any, key: any) => A;
+}
+
+/** A value with the index of its stream. */
+type Tagged = readonly [member: number, value: unknown];
+
+/** Streams with the same keys. Each has a function that adds its values to the common aggregate. */
+export class CogroupedStream<K, A> {
+  readonly #members: readonly Member<A>[];
+
+  constructor(members: readonly Member<A>[]) {
+    this.#members = members;
+  }
+
+  /** Adds another stream. */
+  cogroup<V>(
+    other: GroupedStream<K, V>,
+    aggregator: (aggregate: A, value: V, key: K) => A,
+  ): CogroupedStream<K, A> {
+    return new CogroupedStream([...this.#members, ...other.cogroup(aggregator).#members]);
+  }
+
+  /** Aggregates all values of a key, starting with what `initializer` returns. */
+  aggregate(initializer: () => A, options: StoreOptions<K, NoInfer<A>> = {}): KTable<K, A> {
+    return this.#merged(false).aggregate(initializer, this.#add, options);
+  }
+
+  /** Aggregates each window separately. */
+  windowedBy(windows: SessionWindows): CogroupedSessions<K, A>;
+  windowedBy(windows: Exclude<Windows, SessionWindows>): CogroupedWindows<K, A>;
+  windowedBy(windows: Windows): CogroupedSessions<K, A> & CogroupedWindows<K, A> {
+    const merged = this.#merged(windows.kind !== "sliding");
+    // deno-lint-ignore no-explicit-any -- The signatures above say what there is.
+    const aggregate = (initializer: () => A, ...how: any[]): KTable<Windowed<K>, A> =>
+      windows.kind === "session"
+        ? merged.windowedBy(windows).aggregate(initializer, this.#add, how[0], how[1])
+        : merged.windowedBy(windows).aggregate(initializer, this.#add, how[0]);
+    return { aggregate };
+  }
+
+  readonly #add = (aggregate: A, [member, value]: Tagged, key: K): A =>
+    this.#members[member]!.aggregator(aggregate, value, key);
+
+  /** All values as one stream. Windows count records without a value, too. */
+  #merged(hasNulls: boolean): GroupedStream<K, Tagged> {
+    const { program, ...first } = this.#members[0]!.placed;
+    const topics = this.#members.flatMap(({ placed }) => placed.topics);
+    const nodes = this.#members.map(({ placed }, member) =>
+      program.add([placed.node], {
+        make: mappingValues((value) => value === null && !hasNulls ? null : [member, value]),
+      })
+    );
+    program.copartitioned.push(topics);
+    const node = program.add(nodes, { make: passing });
+    return new classes.GroupedStream({ ...first, program, node, topics, members: nodes }, undefined);
+  }
+}
+
+export interface CogroupedWindows<K, A> {
+  aggregate(initializer: () => A, options?: StoreOptions<K, NoInfer<A>>): KTable<Windowed<K>, A>;
+}
+
+export interface CogroupedSessions<K, A> {
+  /** `merger` combines the aggregates of two sessions. */
+  aggregate(
+    initializer: () => A,
+    merger: (one: A, other: A, key: K) => A,
+    options?: StoreOptions<K, NoInfer<A>>,
+  ): KTable<Windowed<K>, A>;
+}

@@ -1,0 +1,113 @@
+/** The rows of a table, grouped by another key for aggregates that follow their changes. */
+
+import type { Change, TopicName } from "../../graph/node.ts";
+import { innerKeyOf, innerOf, serdeAfter } from "../../serdes/serde.ts";
+import {
+  aggregatingRows,
+  checkedInitializer,
+  firstOf,
+  regrouping,
+  type TableAggregation,
+} from "../../steps/aggregates.ts";
+import { reading, writing } from "../../steps/topics.ts";
+import { changeSerde } from "../../stores/list_serde.ts";
+import { classes } from "../classes.ts";
+import type { GroupOptions } from "../kstream.ts";
+import type { KTable } from "../ktable.ts";
+import { type AnyOptions, chosenSerdes, type Parts, type StoreOptions, type TableParts } from "../parts.ts";
+import { aggregateOf } from "../joins/table_of.ts";
+
+/** Sends each change through a repartition topic, to the partition of its new key. */
+function regroup(
+  table: TableParts,
+  mapper: Parameters<typeof regrouping>[0],
+  options: AnyOptions & { readonly name?: string },
+): Parts {
+  const { program, label } = table;
+  table.sendPrevious(true);
+  const name = program.nameOf(options.name, `${label}-grouped`);
+  const topic: TopicName = { name, repartition: { partitions: null } };
+  const { keySerde, valueSerde } = chosenSerdes(options, {
+    keySerde: serdeAfter(table.keySerde),
+    valueSerde: serdeAfter(table.valueSerde),
+  });
+  const serdes = {
+    keySerde: innerKeyOf(keySerde),
+    valueSerde: changeSerde<Change<unknown>>(innerOf(valueSerde)),
+  };
+  const grouped = program.add([table.node], { make: regrouping(mapper, serdes.keySerde) });
+  program.add([grouped], { sink: topic, make: writing(topic, serdes) });
+  const node = program.add([], { source: topic, make: reading(serdes) });
+  return { program, label, node, keySerde, valueSerde, topics: [topic] };
+}
+
+/**
+ * The rows of a table, grouped by another key. When a row changes, aggregates subtract its old value and add the new
+ * one. Their results stay in a store with a changelog.
+ */
+export class GroupedTable<K, V> {
+  readonly #made: Parts;
+
+  constructor(
+    table: TableParts,
+    mapper: (value: never, key: never) => readonly [K, V],
+    options: GroupOptions<K, V>,
+  ) {
+    this.#made = regroup(
+      table,
+      mapper as Parameters<typeof regrouping>[0],
+      options,
+    );
+  }
+
+  /** Counts the rows of each key. */
+  count(options: StoreOptions<K, number> = {}): KTable<K, number> {
+    const add = (count: number) => count + 1;
+    return this.#aggregate(
+      "count",
+      { initial: () => 0, add, subtract: (count: number) => count - 1 },
+      options,
+    );
+  }
+
+  /** Combines all rows of a key: `adder` adds the value of a row, `subtractor` subtracts it. */
+  reduce(
+    adder: (all: V, value: V, key: K) => V,
+    subtractor: (all: V, value: V, key: K) => V,
+    options: StoreOptions<K, V> = {},
+  ): KTable<K, V> {
+    return this.#aggregate(
+      "reduce",
+      { initial: firstOf(undefined), add: adder, subtract: subtractor },
+      options,
+    );
+  }
+
+  /** As {@link reduce}, with a function that makes the first value. */
+  aggregate<A>(
+    initializer: () => A,
+    adder: (aggregate: A, value: V, key: K) => A,
+    subtractor: (aggregate: A, value: V, key: K) => A,
+    options: StoreOptions<K, NoInfer<A>> = {},
+  ): KTable<K, A> {
+    return this.#aggregate("aggregate", {
+      initial: checkedInitializer(initializer),
+      add: adder,
+      subtract: subtractor,
+    }, options);
+  }
+
+  #aggregate<A>(
+    kind: string,
+    aggregation: TableAggregation,
+    options: StoreOptions<K, NoInfer<A>>,
+  ): KTable<K, A> {
+    return new classes.KTable(aggregateOf(this.#made, {
+      kind,
+      options,
+      isOfValues: aggregation.initial === null,
+      code: aggregation.add,
+      make: (state) => aggregatingRows(state, aggregation),
+    }));
+  }
+}

@@ -1,0 +1,72 @@
+/** Serdes for keys with a window. */
+
+import { UsageError } from "../../../core/errors.ts";
+import {
+  type AnySerde,
+  innerKeyOf,
+  jsonSerde,
+  partitionKeyOf,
+  type Serde,
+  type SerdeName,
+  type SerdeOf,
+  serdeOf,
+} from "../../serdes/serde.ts";
+import { type Duration, msOf, type Windowed } from "./windows.ts";
+
+/** Writes the key, followed by some numbers of 8 bytes. */
+function keyWithTimes(
+  keySerde: AnySerde,
+  timesOf: (window: Windowed<unknown>) => readonly number[],
+  windowOf: (times: readonly number[]) => Omit<Windowed<unknown>, "key">,
+): Serde<Windowed<unknown>> {
+  const count = timesOf({ key: null, start: 0, end: 0 }).length;
+  return {
+    serialize(window, topic) {
+      const key = keySerde.serialize(window.key, topic);
+      const bytes = new Uint8Array(key.length + 8 * count);
+      bytes.set(key);
+      const view = new DataView(bytes.buffer, key.length);
+      timesOf(window).forEach((time, index) => view.setBigInt64(8 * index, BigInt(time)));
+      return bytes;
+    },
+    deserialize(bytes, topic) {
+      const at = bytes.length - 8 * count;
+      if (at < 0) throw new UsageError(`invalid window key of ${bytes.length} bytes`);
+      const view = new DataView(bytes.buffer, bytes.byteOffset + at);
+      const times = Array.from({ length: count }, (_, index) => Number(view.getBigInt64(8 * index)));
+      return { key: keySerde.deserialize(bytes.subarray(0, at), topic), ...windowOf(times) };
+    },
+    partitionKey: ({ key }, topic) => partitionKeyOf(keySerde, key, topic),
+    beforeWriting: keySerde.beforeWriting,
+  };
+}
+
+/** The default for sinks: readable JSON. All windows of a key are in the same partition. */
+export function windowedSerde(keySerde: AnySerde): AnySerde {
+  const inner = keyWithTimes(
+    innerKeyOf(keySerde),
+    ({ start, end }) => [start, end],
+    ([start, end]) => ({ start: start!, end: end! }),
+  );
+  const { partitionKey, beforeWriting } = inner;
+  return { ...jsonSerde, inner, partitionKey: partitionKey!, beforeWriting };
+}
+
+/** Keys of time windows as Kafka Streams' `TimeWindowedSerde` writes them: the size is not among the bytes. */
+export function timeWindowed<K>(key: SerdeOf<K>, size: Duration): Serde<Windowed<K>> {
+  const sizeMs = msOf(size, "window", 1);
+  return keyWithTimes(
+    serdeOf(key as AnySerde | SerdeName),
+    ({ start }) => [start],
+    ([start]) => ({ start: start!, end: start! + sizeMs }),
+  ) as Serde<Windowed<K>>;
+}
+
+/** Keys of sessions as Kafka Streams' `SessionWindowedSerde` writes them. */
+export function sessionWindowed<K>(key: SerdeOf<K>): Serde<Windowed<K>> {
+  return keyWithTimes(
+    serdeOf(key as AnySerde | SerdeName),
+    ({ start, end }) => [end, start],
+    ([end, start]) => ({ start: start!, end: end! }),
+  ) as Serde<Windowed<K>>;
+}

@@ -1,0 +1,224 @@
+/** The records of a stream, grouped by key and window for aggregates. */
+
+import type { MakeStep } from "../../graph/node.ts";
+import { innerOf, jsonSerde } from "../../serdes/serde.ts";
+import { type Aggregation, checkedInitializer, firstOf } from "../../steps/aggregates.ts";
+import { aggregatingSessions, type SessionAggregation } from "../../steps/windows/session_windows.ts";
+import { aggregatingSlidingWindows } from "../../steps/windows/sliding_windows.ts";
+import type { WindowState } from "../../steps/windows/open_windows.ts";
+import { aggregatingWindows } from "../../steps/windows/time_windows.ts";
+import { passing } from "../../steps/stateless.ts";
+import { timeStore, type TimeStoreOptions } from "../../stores/time_store.ts";
+import { classes } from "../classes.ts";
+import type { KTable } from "../ktable.ts";
+import { checked, STORE_OPTIONS } from "../options.ts";
+import { chosenSerdes, type StoreOptions, type StreamParts, type View } from "../parts.ts";
+import { windowedSerde } from "./windowed_serde.ts";
+import type { SessionWindows, Windowed, Windows } from "./windows.ts";
+
+interface WindowAggregate<K, A> {
+  readonly kind: string;
+  readonly windows: Windows;
+  readonly isOfValues: boolean;
+  readonly code: object;
+  readonly options: StoreOptions<K, NoInfer<A>>;
+  readonly make: (state: WindowState) => MakeStep;
+}
+
+/** How long after its end a window may still change. */
+function closesAfter(windows: Windows): number {
+  return windows.kind === "session" ? windows.gapMs + windows.graceMs : windows.graceMs;
+}
+
+function retentionOf(windows: Windows): number {
+  if (windows.kind === "time") return windows.sizeMs + windows.graceMs + (windows.onClose ? 1 : 0);
+  if (windows.kind === "session") return windows.gapMs + windows.graceMs;
+  return 2 * windows.differenceMs + windows.graceMs + 1;
+}
+
+function layoutOf(windows: Windows): Pick<TimeStoreOptions, "layout" | "windowMs"> {
+  if (windows.kind === "session") return { layout: "sessions" };
+  const windowMs = windows.kind === "time" ? windows.sizeMs : windows.differenceMs;
+  return { layout: `${windows.kind} windows of ${windowMs} ms`, windowMs };
+}
+
+function windowView({ store }: WindowState, isSession: boolean): View {
+  return {
+    stores: [store],
+    open: (task) => {
+      const rows = task.store(store);
+      return (window) => {
+        const { key, start, end } = window as Windowed<unknown>;
+        return isSession ? rows.get(key, end, start) : rows.get(key, start);
+      };
+    },
+  };
+}
+
+function aggregate<K, A>(made: StreamParts, of: WindowAggregate<K, A>): KTable<Windowed<K>, A> {
+  const { program, label } = made;
+  const { kind, windows, options } = of;
+  const usual = of.isOfValues ? made : { ...made, valueSerde: jsonSerde };
+  const { keySerde, valueSerde } = chosenSerdes(checked(kind, options, STORE_OPTIONS), usual);
+  const isSession = windows.kind === "session";
+  const state = {
+    store: timeStore({
+      name: program.nameOf(options.store, `${label}-${kind}`),
+      keySerde: innerOf(keySerde),
+      valueSerde: innerOf(valueSerde),
+      ...layoutOf(windows),
+      retentionMs: retentionOf(windows),
+      secondBytes: isSession ? 8 : 4,
+    }),
+    sendsPrevious: false,
+  };
+  const members = made.members ?? [made.node];
+  const nodes = members.map((one, member) => {
+    const own: WindowState = {
+      store: state.store,
+      member,
+      get sendsPrevious() {
+        return state.sendsPrevious;
+      },
+    };
+    return program.add([one], { kind, code: of.code, stores: [state.store], make: of.make(own) });
+  });
+  return new classes.KTable({
+    ...made,
+    node: nodes.length === 1 ? nodes[0]! : program.add(nodes, { make: passing }),
+    keySerde: windowedSerde(keySerde),
+    valueSerde,
+    closesAfterMs: closesAfter(windows),
+    sendPrevious: () => state.sendsPrevious = true,
+    view: () => windowView(state, isSession),
+  });
+}
+
+/**
+ * The records of a stream, grouped by key and window. Aggregates skip records without a key, and late ones whose window
+ * ended more than its `grace` ago; sliding windows also skip those without a value. Results stay in a store with a
+ * changelog until their window is that old.
+ */
+export class WindowedStream<K, V> {
+  readonly #made: StreamParts;
+  readonly #windows: Exclude<Windows, SessionWindows>;
+
+  constructor(made: StreamParts, windows: Exclude<Windows, SessionWindows>) {
+    this.#made = made;
+    this.#windows = windows;
+  }
+
+  /** Counts the records of each key and window. */
+  count(options: StoreOptions<K, number> = {}): KTable<Windowed<K>, number> {
+    return this.#aggregate("count", { initial: () => 0, add: (count: number) => count + 1 }, options);
+  }
+
+  /** Combines all values, starting with `initial`, or with the first value when that is left out. */
+  reduce(
+    reducer: (all: V, value: V, key: K) => V,
+    initial?: undefined,
+    options?: StoreOptions<K, V>,
+  ): KTable<Windowed<K>, V>;
+  reduce<A>(
+    reducer: (all: A, value: V, key: K) => A,
+    initial: A,
+    options?: StoreOptions<K, NoInfer<A>>,
+  ): KTable<Windowed<K>, A>;
+  reduce<A>(
+    add: Aggregation["add"],
+    initial?: A,
+    options: StoreOptions<K, NoInfer<A>> = {},
+  ): KTable<Windowed<K>, A> {
+    return this.#aggregate("reduce", { add, initial: firstOf(initial) }, options);
+  }
+
+  /** As {@link reduce}, with a function that makes the first value. */
+  aggregate<A>(
+    initializer: () => A,
+    aggregator: (aggregate: A, value: V, key: K) => A,
+    options: StoreOptions<K, NoInfer<A>> = {},
+  ): KTable<Windowed<K>, A> {
+    return this.#aggregate(
+      "aggregate",
+      { initial: checkedInitializer(initializer), add: aggregator },
+      options,
+    );
+  }
+
+  #aggregate<A>(
+    kind: string,
+    aggregation: Aggregation,
+    options: StoreOptions<K, NoInfer<A>>,
+  ): KTable<Windowed<K>, A> {
+    const windows = this.#windows;
+    return aggregate(this.#made, {
+      kind,
+      windows,
+      options,
+      isOfValues: aggregation.initial === null,
+      code: aggregation.add,
+      make: (state) =>
+        windows.kind === "time"
+          ? aggregatingWindows(state, windows, aggregation)
+          : aggregatingSlidingWindows(state, windows, aggregation),
+    });
+  }
+}
+
+/**
+ * The records of a stream, grouped by key and session. A record between two sessions merges them: their results are
+ * removed, and aggregates need a function that merges. Aggregates skip records without a key, and late ones whose
+ * session ended more than the gap and its `grace` ago. Results stay in a store with a changelog until they are that
+ * old.
+ */
+export class SessionWindowedStream<K, V> {
+  readonly #made: StreamParts;
+  readonly #windows: SessionWindows;
+
+  constructor(made: StreamParts, windows: SessionWindows) {
+    this.#made = made;
+    this.#windows = windows;
+  }
+
+  /** Counts the records of each session. */
+  count(options: StoreOptions<K, number> = {}): KTable<Windowed<K>, number> {
+    const add = (count: number) => count + 1;
+    const merge = (one: number, other: number) => one + other;
+    return this.#aggregate("count", { initial: () => 0, add, merge }, options);
+  }
+
+  /** Combines all values, starting with the first one. */
+  reduce(reducer: (all: V, value: V, key: K) => V, options: StoreOptions<K, V> = {}): KTable<Windowed<K>, V> {
+    return this.#aggregate("reduce", { initial: null, add: reducer, merge: reducer }, options);
+  }
+
+  /** As {@link reduce}, with a function that makes the first value, and `merger` for those of two sessions. */
+  aggregate<A>(
+    initializer: () => A,
+    aggregator: (aggregate: A, value: V, key: K) => A,
+    merger: (one: A, other: A, key: K) => A,
+    options: StoreOptions<K, NoInfer<A>> = {},
+  ): KTable<Windowed<K>, A> {
+    return this.#aggregate("aggregate", {
+      initial: checkedInitializer(initializer),
+      add: aggregator,
+      merge: merger,
+    }, options);
+  }
+
+  #aggregate<A>(
+    kind: string,
+    of: SessionAggregation,
+    options: StoreOptions<K, NoInfer<A>>,
+  ): KTable<Windowed<K>, A> {
+    const windows = this.#windows;
+    return aggregate(this.#made, {
+      kind,
+      windows,
+      options,
+      isOfValues: of.initial === null,
+      code: of.add,
+      make: (state) => aggregatingSessions(state, windows, of),
+    });
+  }
+}

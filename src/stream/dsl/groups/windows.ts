@@ -1,0 +1,105 @@
+/** The kinds of windows. */
+
+import { parseDuration } from "../../../config/units.ts";
+import { UsageError } from "../../../core/errors.ts";
+import { checked } from "../options.ts";
+
+/** Milliseconds, or text such as `500ms`, `10s`, `5m`, `1h`, `7d`. */
+export type Duration = number | string;
+
+export interface WindowOptions {
+  /** How long after its end a window accepts late records; 0 when left out. */
+  readonly grace?: Duration;
+  /**
+   * Whether each change of a window is a result, as by default, or only its final value. That is lost, as in Kafka
+   * Streams, when time moves on by more than the window and its grace at once: `suppress(untilWindowCloses())` keeps it.
+   */
+  readonly emit?: "onUpdate" | "onClose";
+}
+
+interface Window {
+  readonly graceMs: number;
+  readonly onClose: boolean;
+}
+
+/** Windows of one size; a new one begins every `advanceMs`. */
+export interface TimeWindows extends Window {
+  readonly kind: "time";
+  readonly sizeMs: number;
+  readonly advanceMs: number;
+  /** When the first one begins. */
+  readonly startMs: number;
+}
+
+/** A window for each set of records that are no further apart than the difference. */
+export interface SlidingWindows extends Window {
+  readonly kind: "sliding";
+  readonly differenceMs: number;
+}
+
+/** Windows that grow with each record and end after a gap. */
+export interface SessionWindows extends Window {
+  readonly kind: "session";
+  readonly gapMs: number;
+}
+
+export type Windows = TimeWindows | SlidingWindows | SessionWindows;
+
+/** A key in one window. The end of a time window is exclusive; a session ends with its last record. */
+export interface Windowed<K> {
+  readonly key: K;
+  /** Milliseconds since 1970. */
+  readonly start: number;
+  readonly end: number;
+}
+
+export function msOf(duration: Duration, what: string, least = 0): number {
+  const ms = typeof duration === "number" ? duration : parseDuration(String(duration));
+  if (ms !== null && Number.isSafeInteger(ms) && ms >= least) return ms;
+  throw new UsageError(
+    `${what}: invalid duration "${duration}"; expected at least ${least} ms, such as 500ms or 5m`,
+  );
+}
+
+function windowOf(options: WindowOptions): Window {
+  const { grace = 0, emit = "onUpdate" } = checked("window", options, ["grace", "emit"]);
+  if (emit !== "onUpdate" && emit !== "onClose") {
+    throw new UsageError(`emit: unknown value "${emit}"; expected onUpdate or onClose`);
+  }
+  return { graceMs: msOf(grace, "grace"), onClose: emit === "onClose" };
+}
+
+/** Windows side by side: each record is in one. */
+export function tumbling(size: Duration, options: WindowOptions = {}): TimeWindows {
+  return hopping(size, size, options);
+}
+
+/** Windows of a size, a new one beginning each `advance`: a record is in several. */
+export function hopping(size: Duration, advance: Duration, options: WindowOptions = {}): TimeWindows {
+  const sizeMs = msOf(size, "window", 1);
+  const advanceMs = msOf(advance, "advance", 1);
+  if (advanceMs > sizeMs) {
+    throw new UsageError(`advance: ${advanceMs} ms is more than the window of ${sizeMs} ms`);
+  }
+  return { kind: "time", sizeMs, advanceMs, startMs: 0, ...windowOf(options) };
+}
+
+/** One window without an end, for records from `start` on, in milliseconds since 1970. */
+export function unlimited(options: { readonly start?: number } = {}): TimeWindows {
+  const { start = 0 } = checked("unlimited", options, ["start"]);
+  if (!Number.isSafeInteger(start) || start < 0) {
+    throw new UsageError(`unlimited: invalid time ${start}; expected milliseconds since 1970`);
+  }
+  const sizeMs = Number.MAX_SAFE_INTEGER - start;
+  return { kind: "time", sizeMs, advanceMs: sizeMs, startMs: start, ...windowOf({}) };
+}
+
+/** A window for each set of records that are no further apart than `difference`. */
+export function sliding(difference: Duration, options: WindowOptions = {}): SlidingWindows {
+  return { kind: "sliding", differenceMs: msOf(difference, "difference"), ...windowOf(options) };
+}
+
+/** Windows that end when a key has had no record for `gap`. */
+export function session(gap: Duration, options: WindowOptions = {}): SessionWindows {
+  return { kind: "session", gapMs: msOf(gap, "gap", 1), ...windowOf(options) };
+}

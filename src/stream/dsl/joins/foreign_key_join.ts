@@ -1,0 +1,82 @@
+/** Declares a join in which the rows of the left table contain keys of the right one (KIP-213). */
+
+import type { TopicName } from "../../graph/node.ts";
+import { innerKeyOf, innerOf, serdeAfter } from "../../serdes/serde.ts";
+import {
+  answeringChanges,
+  answeringSubscriptions,
+  type ForeignKeyJoin,
+  joiningAnswers,
+  subscribing,
+} from "../../steps/joins/foreign_keys.ts";
+import { reading, writing } from "../../steps/topics.ts";
+import { type Answer, answerSerde, subscriptionSerde } from "../../stores/subscription_serdes.ts";
+import { subscriptionStore } from "../../stores/subscription_store.ts";
+import type { AnyOptions, TableParts } from "../parts.ts";
+import { tableOf } from "./table_of.ts";
+
+/**
+ * Joins each row of `left` with the row of `right` whose key it contains. Subscriptions go to the partition of that
+ * key, and responses come back to the partition of the row.
+ */
+export function joinByForeignKey(
+  left: TableParts,
+  right: TableParts,
+  join: ForeignKeyJoin & { readonly options: AnyOptions },
+): TableParts {
+  const { program } = left;
+  const { options } = join;
+  const label = `${left.label}-${right.label}`;
+  const chosen = options.store === undefined ? undefined : `${options.store}-foreign-key`;
+  const name = program.nameOf(chosen, `${label}-foreign-key`);
+  const topicFor = (what: string): TopicName => ({
+    name: `${name}-${what}`,
+    repartition: { partitions: null },
+  });
+  const [asked, answered] = [topicFor("subscription"), topicFor("response")];
+  const [keySerde, valueSerde] = [innerOf(left.keySerde), innerOf(left.valueSerde)];
+  const foreignKeySerde = innerKeyOf(right.keySerde);
+  const askedSerdes = { keySerde: foreignKeySerde, valueSerde: subscriptionSerde(keySerde) };
+  const answeredSerdes = { keySerde, valueSerde: answerSerde(innerOf(right.valueSerde)) };
+  const store = subscriptionStore({ name, foreignKeySerde, keySerde });
+  for (const table of [left, right]) table.sendPrevious(true);
+  const [ofLeft, ofRight] = [left.view(), right.view()];
+
+  const kind = join.isLeft ? "leftJoin" : "join";
+  const subscriptions = program.add([left.node], {
+    kind,
+    make: subscribing(join, { foreignKeySerde, valueSerde }),
+  });
+  program.add([subscriptions], { sink: asked, make: writing(asked, askedSerdes) });
+  const answers = [
+    program.add([program.add([], { source: asked, make: reading(askedSerdes) })], {
+      kind,
+      stores: [store, ...ofRight.stores],
+      make: answeringSubscriptions(store, ofRight),
+    }),
+    program.add([right.node], { kind, stores: [store], make: answeringChanges(store) }),
+  ];
+  program.add(answers, {
+    sink: answered,
+    make: writing(answered, { ...answeredSerdes, partitionOf: (answer) => (answer as Answer).partition }),
+  });
+  program.copartitioned.push([...right.topics, asked], [...left.topics, answered]);
+
+  const source = program.add([], { source: answered, make: reading(answeredSerdes) });
+  const node = program.add([source], {
+    kind,
+    stores: [...ofLeft.stores],
+    make: joiningAnswers(ofLeft, join, valueSerde),
+  });
+  return tableOf(
+    {
+      program,
+      node,
+      label,
+      topics: left.topics,
+      keySerde: left.keySerde,
+      valueSerde: serdeAfter(left.valueSerde),
+    },
+    { ...options, kind: "foreign-key-result", isKept: options.store !== undefined },
+  );
+}

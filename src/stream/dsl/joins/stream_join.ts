@@ -1,0 +1,126 @@
+/** Declares the join of two streams. */
+
+import { passing } from "../../steps/stateless.ts";
+import {
+  type Joiner,
+  joiningStreams,
+  type JoinSide,
+  type StreamJoin,
+} from "../../steps/joins/stream_joins.ts";
+import { type AnySerde, innerOf, serdeAfter } from "../../serdes/serde.ts";
+import { listSerde } from "../../stores/list_serde.ts";
+import { timeStore } from "../../stores/time_store.ts";
+import type { StreamParts } from "../parts.ts";
+import { partitionedByKey } from "../repartition.ts";
+import { type Duration, msOf } from "../groups/windows.ts";
+
+/** How near in time two records must be to be joined. */
+export interface JoinWindows {
+  /** The difference of their timestamps may be up to this. */
+  readonly within: Duration;
+  /** How much earlier the other record may be, if that is not `within`. */
+  readonly before?: Duration;
+  /** How much later the other record may be, if that is not `within`. */
+  readonly after?: Duration;
+  /** How long to wait for late records; 0 when left out. */
+  readonly grace?: Duration;
+  /** The start of the names of its stores. */
+  readonly store?: string;
+}
+
+interface JoinOptions extends JoinWindows {
+  readonly kind: "inner" | "left" | "outer";
+  readonly join: Joiner;
+}
+
+interface SideOptions extends Pick<JoinSide, "isLeft" | "beforeMs" | "afterMs"> {
+  /** The name of its store and its repartition topic. */
+  readonly name: string;
+  readonly keySerde: AnySerde;
+  readonly retentionMs: number;
+  /** Whether records without a partner are passed on when none can come any more. */
+  readonly isOuter: boolean;
+}
+
+/** Prepares one of the two streams: with the partitioning of the other one, and stores for its records. */
+function sideOf(stream: StreamParts, options: SideOptions): StreamParts & { readonly side: JoinSide } {
+  const { name, keySerde, retentionMs, isOuter, isLeft, beforeMs, afterMs } = options;
+  const placed = partitionedByKey(stream, { name, keySerde, purpose: "join", keepsNullKeys: isOuter });
+  const store = {
+    name,
+    layout: "records of a join",
+    retentionMs,
+    keySerde: innerOf(placed.keySerde),
+    valueSerde: innerOf(placed.valueSerde),
+    secondBytes: 4,
+  } as const;
+  const unmatched = {
+    ...store,
+    name: `${name}-alone`,
+    valueSerde: listSerde(store.valueSerde),
+    retentionMs: null,
+  };
+  return {
+    ...placed,
+    side: {
+      isLeft,
+      beforeMs,
+      afterMs,
+      store: timeStore(store),
+      unmatched: isOuter ? timeStore(unmatched) : null,
+    },
+  };
+}
+
+export function joinStreams(one: StreamParts, two: StreamParts, options: JoinOptions): StreamParts {
+  const { program } = one;
+  const { kind, join, within, before = within, after = within, grace = 0 } = options;
+  const name = program.nameOf(options.store, `${one.label}-${two.label}-join`);
+  const nameOf = (side: "before" | "after") => options[side] === undefined ? "within" : side;
+  const beforeMs = msOf(before, nameOf("before"));
+  const afterMs = msOf(after, nameOf("after"));
+  const graceMs = msOf(grace, "grace");
+  const common = {
+    // A stream with changed keys is repartitioned to match the other one.
+    keySerde: (one.isRekeyed && !two.isRekeyed ? two : one).keySerde,
+    // Records of the same time meet even in a window without length.
+    retentionMs: Math.max(1, beforeMs + afterMs + graceMs),
+  };
+  const left = sideOf(one, {
+    ...common,
+    name: `${name}-left`,
+    isLeft: true,
+    isOuter: kind !== "inner",
+    beforeMs,
+    afterMs,
+  });
+  const right = sideOf(two, {
+    ...common,
+    name: `${name}-right`,
+    isLeft: false,
+    isOuter: kind === "outer",
+    beforeMs: afterMs,
+    afterMs: beforeMs,
+  });
+  const streamJoin: StreamJoin = { join, graceMs, left: left.side, right: right.side };
+  const stores = [left, right].flatMap(({ side: { store, unmatched } }) =>
+    unmatched === null ? [store] : [store, unmatched]
+  );
+  const nodes = [left, right].map(({ node, side }) =>
+    program.add([node], {
+      kind: kind === "inner" ? "join" : `${kind}Join`,
+      stores: [...stores],
+      make: joiningStreams(streamJoin, side),
+    })
+  );
+  const topics = [...left.topics, ...right.topics];
+  program.copartitioned.push(topics);
+  return {
+    ...left,
+    topics,
+    node: program.add(nodes, { make: passing }),
+    valueSerde: serdeAfter(left.valueSerde),
+    hasSourceKey: false,
+    hasSourceValue: false,
+  };
+}

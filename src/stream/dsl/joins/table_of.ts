@@ -1,0 +1,153 @@
+/** Creates tables from streams, and joins streams with tables. */
+
+import { UsageError } from "../../../core/errors.ts";
+import type { MakeStep, TopicName } from "../../graph/node.ts";
+import { innerOf, jsonSerde, serdeAfter } from "../../serdes/serde.ts";
+import type { Joiner } from "../../steps/joins/stream_joins.ts";
+import { joiningRows } from "../../steps/joins/table_joins.ts";
+import { keeping, keepingVersions, storeView, type TableState, type TableStore } from "../../steps/tables.ts";
+import { keyValueStore } from "../../stores/key_value_store.ts";
+import { versionedStore } from "../../stores/versioned_store.ts";
+import type { GlobalKTable } from "../global_ktable.ts";
+import type { KTable } from "../ktable.ts";
+import { checked, HISTORY_OPTIONS } from "../options.ts";
+import {
+  type AnyOptions,
+  chosenSerdes,
+  type Parts,
+  parts,
+  type StreamParts,
+  type TableParts,
+} from "../parts.ts";
+import { partitionedByKey } from "../repartition.ts";
+import { type Duration, msOf } from "../groups/windows.ts";
+
+interface Stored {
+  readonly store?: string;
+  readonly history?: Duration;
+  readonly source?: TopicName;
+}
+
+/** The store of an operator, with the name that the program has chosen or one made of the operator's. */
+export function storeFor(
+  made: Pick<Parts, "program" | "label" | "keySerde" | "valueSerde">,
+  kind: string,
+  { store, history, source }: Stored,
+): TableStore {
+  const options = {
+    name: made.program.nameOf(store, `${made.label}-${kind}`),
+    keySerde: innerOf(made.keySerde),
+    valueSerde: innerOf(made.valueSerde),
+  };
+  return history === undefined
+    ? keyValueStore({ ...options, ...(source === undefined ? {} : { source }) })
+    : versionedStore({ ...options, historyMs: msOf(history, "history", 1) });
+}
+
+interface KeyedAggregate {
+  readonly kind: string;
+  readonly options: AnyOptions;
+  /** Whether its results have the type of the aggregated values, and so their serde. */
+  readonly isOfValues: boolean;
+  readonly code: object;
+  readonly make: (state: TableState) => MakeStep;
+}
+
+/** A table with the aggregate of all records, or all rows, of each key. */
+export function aggregateOf(
+  made: Parts,
+  { kind, options, isOfValues, code, make }: KeyedAggregate,
+): TableParts {
+  checked(kind, options, HISTORY_OPTIONS);
+  const serdes = chosenSerdes(options, isOfValues ? made : { ...made, valueSerde: jsonSerde });
+  const store = storeFor({ ...made, ...serdes }, kind, options);
+  const state: TableState = { store, sendsPrevious: false };
+  return {
+    ...made,
+    ...serdes,
+    node: made.program.add([made.node], { kind, code, stores: [store], make: make(state) }),
+    sendPrevious: () => state.sendsPrevious = true,
+    view: () => storeView(store),
+  };
+}
+
+export interface TableOptions extends AnyOptions {
+  /** The end of the name of its store. */
+  readonly kind: string;
+  /** Whether it always has a store, and not only if an operator looks rows up. */
+  readonly isKept: boolean;
+  /** The topic whose records are its rows, byte for byte. */
+  readonly source?: TopicName;
+}
+
+/** The last value of each key of a stream. */
+export function tableOf(made: Parts, { kind, isKept, ...options }: TableOptions): TableParts {
+  const serdes = chosenSerdes(options, made);
+  // Takes a name in any case: whether rows are looked up must not change the names of other stores.
+  const store = storeFor({ ...made, ...serdes }, kind, options);
+  const state: TableState = { store: null, sendsPrevious: false };
+  const hasVersions = options.history !== undefined;
+  const node = made.program.add([made.node], {
+    make: hasVersions ? keepingVersions(state) : keeping(state),
+  });
+  const keep = (): TableStore => {
+    if (state.store === null) node.stores.push(state.store = store);
+    return store;
+  };
+  if (isKept || hasVersions) keep();
+  return {
+    ...made,
+    ...serdes,
+    node,
+    hasVersions,
+    sendPrevious(mayKeep) {
+      if (state.store === null && !mayKeep) return false;
+      keep();
+      return state.sendsPrevious = true;
+    },
+    view: () => storeView(keep()),
+  };
+}
+
+interface TableJoinOptions {
+  readonly isLeft: boolean;
+  /** The joiner; for a global table, the function that selects the key comes before it. */
+  readonly how: readonly Joiner[];
+}
+
+/** Joins each record of a stream with the row of a table. */
+export function joinTable(
+  stream: StreamParts,
+  other: KTable<never, unknown> | GlobalKTable<never, unknown>,
+  { isLeft, how }: TableJoinOptions,
+): StreamParts {
+  const isGlobal = how.length === 2;
+  const table = other[parts];
+  // The rows of other keys may be in other partitions, where nothing would find them.
+  if (isGlobal && "keySerde" in table) {
+    throw new UsageError(
+      "join: a stream can join a table only on its own key; use a globalTable, or selectKey before the join",
+    );
+  }
+  const placed = "keySerde" in table
+    ? partitionedByKey(stream, { purpose: "joined", keepsNullKeys: isLeft, keySerde: table.keySerde })
+    : stream;
+  const view = table.view();
+  const { program } = stream;
+  if (!isGlobal) program.copartitioned.push([...placed.topics, ...table.topics]);
+  const keyOf = isGlobal
+    ? how[0]! as (value: unknown, key: unknown) => unknown
+    : (_: unknown, key: unknown) => key;
+  const node = program.add([placed.node], {
+    kind: isLeft ? "leftJoin" : "join",
+    stores: [...view.stores],
+    make: joiningRows(view, { join: how.at(-1)!, isLeft, keyOf }),
+  });
+  return {
+    ...placed,
+    node,
+    valueSerde: serdeAfter(stream.valueSerde),
+    hasSourceKey: false,
+    hasSourceValue: false,
+  };
+}

@@ -1,0 +1,80 @@
+/** The declarations of a program. */
+
+import { UsageError } from "../../core/errors.ts";
+import type { Node, TopicName } from "./node.ts";
+import type { ProgramSchemas } from "../serdes/schemas.ts";
+import type { GlobalTable } from "./topology.ts";
+
+/** Collects the operators that `stream`, `table` and what follows them declare. */
+export class Program {
+  readonly nodes: Node[] = [];
+  /** Topics that are joined, so that they need the same number of partitions. */
+  readonly copartitioned: (readonly TopicName[])[] = [];
+  readonly globals: GlobalTable[] = [];
+  readonly schemas: ProgramSchemas = { registry: null };
+  /** The names that the program has not chosen, each with the name that it has without a number. */
+  readonly families: (readonly [name: string, family: string])[] = [];
+  readonly #counts = new Map<string, number>();
+
+  /** Adds an operator behind `parents`. */
+  add(
+    parents: readonly Node[],
+    node: Omit<Node, "children" | "stores"> & Partial<Pick<Node, "stores">>,
+  ): Node {
+    const added = { stores: [], ...node, children: [] };
+    for (const parent of parents) parent.children.push(added);
+    this.nodes.push(added);
+    return added;
+  }
+
+  /**
+   * The name of a store or a repartition topic: the one that the program has chosen, or `usual` with a number from the
+   * second one on. Chosen names count, too, because choosing one must not rename the other stores: they would lose
+   * their state.
+   */
+  nameOf(chosen: string | undefined, usual: string): string {
+    const count = (this.#counts.get(usual) ?? 0) + 1;
+    this.#counts.set(usual, count);
+    const name = chosen ?? (count === 1 ? usual : `${usual}-${count}`);
+    if (chosen === undefined) this.families.push([name, usual]);
+    return name;
+  }
+}
+
+/** The program and the executable may each load their own copy of this file, so they share the program in a global. */
+const place = Symbol.for("sluice.stream.program");
+const shared = globalThis as { [place]?: Program | undefined };
+
+/** The programs by their modules, because a runtime runs each module only once. */
+const known = new WeakMap<object, Program>();
+
+/** The program that is being declared. */
+export function currentProgram(): Program {
+  const program = shared[place];
+  if (program !== undefined) return program;
+  throw new UsageError(
+    'a stream was declared outside of a program: run the file with "sluice stream run", or declare it in start(() => { ... }) or testStream(() => { ... })',
+  );
+}
+
+/** Runs `declare`, such as `() => import("./app.ts")`, and returns the declared program. One at a time. */
+export async function declared(declare: () => unknown): Promise<Program> {
+  if (typeof declare !== "function") {
+    throw new UsageError(
+      'the program is not a function; expected one that declares streams, or () => import("./app.ts")',
+    );
+  }
+  if (shared[place] !== undefined) throw new UsageError("another program is being declared");
+  const program = new Program();
+  shared[place] = program;
+  let module: unknown;
+  try {
+    module = await declare();
+  } finally {
+    shared[place] = undefined;
+  }
+  if (typeof module !== "object" || module === null) return program;
+  if (program.nodes.length === 0) return known.get(module) ?? program;
+  known.set(module, program);
+  return program;
+}

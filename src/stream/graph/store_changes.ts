@@ -1,0 +1,115 @@
+/** Compares the stores of two versions of a program. A store finds its state by its name, and by nothing else. */
+
+import { encodeUtf8 } from "../../core/bytes/bytes.ts";
+import { isSameList } from "../../core/collections/lists.ts";
+import { murmur3 } from "../serdes/murmur3.ts";
+import type { Node } from "./node.ts";
+import type { StoreSpec } from "../stores/store.ts";
+import type { Topology } from "./topology.ts";
+
+export interface KnownStore {
+  readonly name: string;
+  /** Its changelog. */
+  readonly topic: string;
+  readonly layout: string;
+  /** A hash of the topics and the functions that its records pass: it tells operators of one kind apart. */
+  readonly origin: string;
+  /** The topics that its records come from, sorted. Missing in what earlier releases remembered. */
+  readonly sources?: readonly string[];
+  /** Its name without the number, where the name depends on the order of the operators; otherwise null. */
+  readonly family: string | null;
+  /** Whether it is filled from the topic of its table when it is new. */
+  readonly isFilled: boolean;
+}
+
+function hashOf(text: string): string {
+  return Array.from(murmur3(encodeUtf8(text)).slice(0, 8), (one) => one.charCodeAt(0).toString(16)).join("");
+}
+
+export function knownStores({ subtopologies, families }: Topology): KnownStore[] {
+  const nodes = subtopologies.flatMap((one) => one.nodes);
+  const parentsOf = (node: Node) =>
+    nodes.filter((one) =>
+      one.children.includes(node) || (node.source !== undefined && one.sink === node.source)
+    );
+  const origins = new Map<Node, string>();
+  const originOf = (node: Node): string => {
+    if (origins.has(node)) return origins.get(node)!;
+    // The topics of a foreign-key join may lead back here.
+    origins.set(node, "");
+    const { source, kind, code } = node;
+    const own = [
+      source?.repartition === undefined ? source?.name : "",
+      kind,
+      code?.toString().replace(/\s+/g, ""),
+    ];
+    origins.set(node, hashOf(JSON.stringify([own, parentsOf(node).map(originOf)])));
+    return origins.get(node)!;
+  };
+  const sourcesOf = (node: Node): string[] => {
+    const above = new Set([node]);
+    // The set grows during the loop.
+    for (const one of above) for (const parent of parentsOf(one)) above.add(parent);
+    const names = [...above].flatMap(({ source }) => source && !source.repartition ? source.name : []);
+    return [...new Set(names)].sort();
+  };
+  const ownerOf = (spec: StoreSpec) => nodes.find(({ stores }) => stores.includes(spec))!;
+  return subtopologies.flatMap(({ stores }) => stores).map(({ name, spec, changelog }) => ({
+    name,
+    topic: changelog.topic,
+    layout: spec.layout,
+    origin: originOf(ownerOf(spec)),
+    sources: sourcesOf(ownerOf(spec)),
+    family: families.find(([prefix]) => name === prefix || name.startsWith(`${prefix}-`))?.[1] ?? null,
+    isFilled: spec.source !== undefined,
+  }));
+}
+
+export interface StoreChanges {
+  /** State would be lost or misread. */
+  readonly conflicts: readonly string[];
+  /** Stores that begin or end, or whose sources change in part. */
+  readonly notes: readonly string[];
+}
+
+export function storeChanges(former: readonly KnownStore[], now: readonly KnownStore[]): StoreChanges {
+  const named = (stores: readonly KnownStore[], name: string) => stores.find((one) => one.name === name);
+  const added = now.filter(({ name, isFilled }) => !isFilled && named(former, name) === undefined);
+  const removed = former.filter(({ name }) => named(now, name) === undefined);
+  const begin = added.map(({ name }) =>
+    `store "${name}" is new and begins empty, without the records read so far`
+  );
+  const end = removed.map(({ name, topic }) =>
+    `store "${name}" is no longer used, and its state stays in ${topic}`
+  );
+  const mixed: string[] = [];
+  const conflicts = now.flatMap((store) => {
+    const before = named(former, store.name);
+    if (before === undefined) return [];
+    if (before.layout !== store.layout) {
+      return `store "${store.name}" has ${before.layout}, which would be read as ${store.layout}`;
+    }
+    const [had = [], has = []] = [before.sources, store.sources];
+    if (had.length > 0 && !isSameList(had, has)) {
+      const change = `store "${store.name}" has state from ${had.join(", ")}, and now reads ${
+        has.join(", ")
+      }`;
+      if (!had.some((topic) => has.includes(topic))) return change;
+      mixed.push(change);
+    }
+    if (store.family === null || store.isFilled || before.origin === store.origin) return [];
+    const owner = former.find(({ origin, family }) => origin === store.origin && family === store.family);
+    if (owner !== undefined) {
+      return `the operator of store "${owner.name}" would get the state of store "${store.name}"`;
+    }
+    const isRenumbered = [...added, ...removed].some(({ family }) => family === store.family);
+    return isRenumbered
+      ? `store "${store.name}" may now belong to a different operator, which would inherit its state`
+      : [];
+  });
+  // One store that ends beside one that begins is most likely the same with another name.
+  const isRenamed = added.length > 0 && removed.some(({ isFilled }) => !isFilled);
+  return isRenamed
+    ? { conflicts: [...conflicts, ...end, ...begin], notes: mixed }
+    : { conflicts, notes: [...end, ...begin, ...mixed] };
+}

@@ -1,0 +1,98 @@
+/** Splits a program into subtopologies: topics are the only connection between them. */
+
+import { UsageError } from "../../core/errors.ts";
+import { KeyForm } from "../serdes/key_form.ts";
+import type { Node, TopicName } from "./node.ts";
+import type { Program } from "./program.ts";
+import type { StoreSpec } from "../stores/store.ts";
+import { type StoreDescription, type Subtopology, topicOf, type Topology } from "./topology.ts";
+
+/** The operators that are connected, or share a source topic or a store, in the order of declaration. */
+function groupsOf(nodes: readonly Node[], nameOf: (topic: TopicName) => string): Node[][] {
+  const groupOf = new Map<Node, Node[]>(nodes.map((node) => [node, [node]]));
+  const join = (one: Node, other: Node) => {
+    const [into, from] = [groupOf.get(one)!, groupOf.get(other)!];
+    if (into === from) return;
+    into.push(...from);
+    for (const node of from) groupOf.set(node, into);
+  };
+  const firstWith = new Map<unknown, Node>();
+  for (const node of nodes) {
+    for (const child of node.children) join(node, child);
+    for (const shared of [...node.source === undefined ? [] : [nameOf(node.source)], ...node.stores]) {
+      const first = firstWith.get(shared);
+      if (first === undefined) firstWith.set(shared, node);
+      else join(first, node);
+    }
+  }
+  const order = new Map(nodes.map((node, index) => [node, index]));
+  return [...new Set(groupOf.values())].map((group) =>
+    group.sort((one, other) => order.get(one)! - order.get(other)!)
+  );
+}
+
+/** Merges lists that have an element in common. */
+function merged(lists: readonly (readonly string[])[]): string[][] {
+  return lists.reduce<string[][]>((groups, list) => {
+    const isShared = (group: readonly string[]) => group.some((one) => list.includes(one));
+    const group = [...new Set([...groups.filter(isShared).flat(), ...list])];
+    return [...groups.filter((other) => !isShared(other)), group];
+  }, []);
+}
+
+/** Two stores with one changelog would mix their rows, and two repartition topics their records. */
+function checkNames({ nodes, globals }: Program): void {
+  const stores = new Set([...nodes.flatMap(({ stores }) => stores), ...globals.map(({ spec }) => spec)]);
+  const topics = nodes.flatMap(({ sink }) => sink?.repartition === undefined ? [] : sink);
+  for (const [what, named] of [["stores", [...stores]], ["repartition topics", topics]] as const) {
+    const names = new Set<string>();
+    for (const { name } of named) {
+      if (names.has(name)) {
+        throw new UsageError(`the program has two ${what} named "${name}"; names must be unique`);
+      }
+      names.add(name);
+    }
+  }
+}
+
+/** The topology of a program that runs with an application id. Throws `UsageError` when a name is used twice. */
+export function topologyOf(program: Program, applicationId: string): Topology {
+  checkNames(program);
+  const nameOf = (topic: TopicName) => topicOf(applicationId, topic);
+  const describe = (spec: StoreSpec): StoreDescription => ({
+    name: spec.name,
+    spec,
+    changelog: {
+      topic: `${applicationId}-${spec.name}-changelog`,
+      retentionMs: spec.retentionMs,
+      ...(spec.historyMs === undefined ? {} : { historyMs: spec.historyMs }),
+    },
+  });
+  const subtopologies = groupsOf(program.nodes, nameOf).map((nodes, id): Subtopology => {
+    const sources = [
+      ...new Set(nodes.flatMap(({ source }) => source === undefined || source.pattern ? [] : nameOf(source))),
+    ];
+    const written = nodes.flatMap(({ sink }) => sink ?? []);
+    return {
+      id,
+      nodes,
+      sources,
+      patterns: nodes.flatMap(({ source }) => source?.pattern ?? []),
+      copartitioned: merged(program.copartitioned.map((topics) => topics.map(nameOf)))
+        .filter((topics) => topics.length > 1 && topics.every((topic) => sources.includes(topic))),
+      repartitions: written.flatMap((topic) =>
+        topic.repartition === undefined ? [] : { topic: nameOf(topic), ...topic.repartition }
+      ),
+      sinks: [...new Set(written.filter(({ repartition }) => repartition === undefined).map(nameOf))],
+      stores: [...new Set(nodes.flatMap(({ stores }) => stores))].map(describe),
+    };
+  });
+  return {
+    applicationId,
+    subtopologies,
+    globalTables: program.globals,
+    schemas: program.schemas,
+    families: [...program.families].sort(([one], [other]) => other.length - one.length),
+    keyForm: new KeyForm(),
+  };
+}

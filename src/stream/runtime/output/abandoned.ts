@@ -1,0 +1,58 @@
+/**
+ * Aborts the transactions of instances that have died. Other instances need their offsets and changelogs, and would
+ * otherwise wait until the transaction timeout.
+ */
+
+import { abortTransaction, listTransactions } from "../../../client/admin/transactions.ts";
+import type { Cluster } from "../../../client/cluster.ts";
+import { messageOf } from "../../../core/errors.ts";
+import { uuidFromRandom } from "../../../core/bytes/uuid.ts";
+import type { Random } from "../../../platform/platform.ts";
+import { Retries } from "../../../platform/time/retries.ts";
+
+/** The transaction timeout to register, in milliseconds; the id is not used again. */
+const TIMEOUT_MS = 60_000;
+
+/** A transactional id for a new session of an application. */
+export function newTransactionalId(applicationId: string, random: Random): string {
+  return `${applicationId}-${uuidFromRandom((length) => random.bytes(length))}`;
+}
+
+/** A generation of the application's group. */
+export interface Generation {
+  /** The transactional ids of its members. */
+  readonly living: ReadonlySet<string>;
+  /** False when the next generation has begun: its leader aborts the old transactions. */
+  readonly isCurrent: () => boolean;
+}
+
+/** Aborts, in the background, the open transactions of the application except those of members. */
+export function endAbandoned(cluster: Cluster, applicationId: string, generation: Generation): void {
+  void (async () => {
+    // After their timeout the brokers abort them.
+    const retries = new Retries(cluster.options, { timeoutMs: TIMEOUT_MS });
+    do {
+      try {
+        return await endAll(cluster, applicationId, generation);
+      } catch (error) {
+        cluster.options.logger.debug("could not abort old transactions", { reason: messageOf(error) });
+      }
+    } while (generation.isCurrent() && await retries.next());
+  })();
+}
+
+async function endAll(
+  cluster: Cluster,
+  applicationId: string,
+  { living, isCurrent }: Generation,
+): Promise<void> {
+  // The ids of "orders-eu" begin like those of "orders", but are longer.
+  const { length } = newTransactionalId(applicationId, cluster.options.random);
+  for (const { transactionalId } of await listTransactions(cluster, { states: ["Ongoing"] })) {
+    const isOurs = transactionalId.startsWith(`${applicationId}-`) && transactionalId.length === length;
+    if (!isCurrent()) return;
+    if (!isOurs || living.has(transactionalId)) continue;
+    cluster.options.logger.debug("aborting the transaction of a dead instance", { transactionalId });
+    await abortTransaction(cluster, { transactionalId, timeoutMs: TIMEOUT_MS });
+  }
+}

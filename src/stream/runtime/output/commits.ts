@@ -1,0 +1,89 @@
+/** Commits the progress of all tasks of an instance, at intervals and when tasks move. */
+
+import { trimPartitions } from "../../../client/admin/topics.ts";
+import { messageOf } from "../../../core/errors.ts";
+import type { StreamOptions } from "../options.ts";
+import type { Outbox } from "./outbox.ts";
+import type { RunningTask } from "../running_task.ts";
+import type { StreamClusters } from "../session.ts";
+import type { Tasks } from "../tasks.ts";
+import type { Writer } from "./writer.ts";
+
+/** How often processed records of repartition topics are deleted, in milliseconds (`repartition.purge.interval.ms`). */
+const PURGE_INTERVAL_MS = 30_000;
+
+interface CommitsParts {
+  readonly clusters: StreamClusters;
+  readonly options: StreamOptions;
+  readonly outbox: Pick<Outbox, "busy" | "isUsed">;
+  readonly writer: Pick<Writer, "commit" | "endOf">;
+  readonly tasks: Pick<Tasks, "ready">;
+}
+
+export class Commits {
+  readonly #parts: CommitsParts;
+  readonly #repartitions: ReadonlySet<string>;
+  #dueMs: number;
+  #purgeDueMs: number;
+  /** Whether commits wait for the end of a rebalance: a refused commit would end the session. */
+  isHeld = false;
+
+  constructor(parts: CommitsParts) {
+    this.#parts = parts;
+    this.#dueMs = this.#nowMs() + parts.options.commitIntervalMs;
+    this.#purgeDueMs = this.#nowMs() + PURGE_INTERVAL_MS;
+    const { subtopologies } = parts.options.topology;
+    this.#repartitions = new Set(
+      subtopologies.flatMap(({ repartitions }) => repartitions.map(({ topic }) => topic)),
+    );
+  }
+
+  async runIfDue(): Promise<void> {
+    if (!this.isHeld && this.#nowMs() >= this.#dueMs) await this.run();
+  }
+
+  /** Throws when the commit is refused; then the tasks and their stores are ahead of the committed offsets. */
+  async run(): Promise<void> {
+    const { options, outbox, writer, tasks } = this.#parts;
+    const running = tasks.ready();
+    for (const one of running) await one.flush();
+    await outbox.busy;
+    const advanced = running.filter((one) => one.hasAdvanced);
+    if (advanced.length > 0 || outbox.isUsed) {
+      outbox.isUsed = false;
+      // Timers may send records without progress. The group checks members only when offsets are committed, so the
+      // offsets of all tasks are committed again: this fences an instance that the group has removed.
+      const committing = advanced.length > 0 ? advanced : running;
+      await writer.commit(committing.flatMap((one) => one.offsets()));
+      for (const one of committing) one.onCommitted();
+    }
+    for (const one of running) await this.#checkpoint(one);
+    this.#dueMs = this.#nowMs() + options.commitIntervalMs;
+    if (this.#nowMs() >= this.#purgeDueMs) this.#purge();
+  }
+
+  /** The stores have exactly what is committed now. */
+  async #checkpoint({ local, subtopology, task: { partition } }: RunningTask): Promise<void> {
+    for (const { changelog: { topic } } of subtopology.stores) {
+      const end = this.#parts.writer.endOf({ topic, partition });
+      if (end > (local.positions.get(topic) ?? -1)) local.positions.set(topic, end);
+    }
+    await local.checkpoint();
+  }
+
+  /** Deletes processed records of repartition topics, which no other application reads. */
+  #purge(): void {
+    const { clusters, tasks } = this.#parts;
+    this.#purgeDueMs = this.#nowMs() + PURGE_INTERVAL_MS;
+    const places = tasks.ready().flatMap(({ inputs }) => inputs)
+      .filter(({ topic }) => this.#repartitions.has(topic))
+      .map(({ topic, partition, committed }) => ({ topic, partition, offset: committed }));
+    trimPartitions(clusters.writes, places).catch((error) =>
+      clusters.writes.options.logger.debug("could not delete processed records", { reason: messageOf(error) })
+    );
+  }
+
+  #nowMs(): number {
+    return this.#parts.clusters.writes.options.clock.monotonicMs();
+  }
+}

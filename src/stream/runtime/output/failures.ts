@@ -1,0 +1,81 @@
+/** Records that fail: they go to a dead-letter topic, or end the program. */
+
+import { BrokerError } from "../../../client/errors.ts";
+import { messageOf } from "../../../core/errors.ts";
+import { encodeUtf8 } from "../../../core/bytes/bytes.ts";
+import { ErrorCode } from "../../../protocol/error_codes.ts";
+import type { Header, SinkRecord } from "../../records.ts";
+import type { Failure } from "../../task/task.ts";
+
+/** A record that the program could not process, when there is no dead-letter topic for it. */
+export class RecordFailure extends Error {
+  override readonly name = "RecordFailure";
+
+  constructor({ topic, record, error }: Failure, partition: number) {
+    const place = topic === ""
+      ? `a timer of partition ${partition}`
+      : `${topic}-${partition} at offset ${record.offset}`;
+    super(`${place}: ${messageOf(error)}`, { cause: error });
+  }
+}
+
+/** Records that an instance cannot get past: they take too long, or a broker refuses their results. */
+export class StuckError extends Error {
+  override readonly name = "StuckError";
+}
+
+/** Errors with which brokers refuse the content of a batch. */
+const refusals: readonly number[] = [
+  ErrorCode.MESSAGE_TOO_LARGE,
+  ErrorCode.RECORD_LIST_TOO_LARGE,
+  ErrorCode.INVALID_RECORD,
+  ErrorCode.INVALID_TIMESTAMP,
+];
+
+/** Adds to a broker's refusal the `records` whose results were not committed; returns other errors as they are. */
+export function withRecords(error: unknown, records: readonly string[]): unknown {
+  if (!(error instanceof BrokerError && refusals.includes(error.code)) || records.length === 0) return error;
+  return new StuckError(`a result of ${records.join(" or ")} was rejected: ${error.message}`);
+}
+
+/** The most characters of a message or a stack in a header. */
+const MAX_TEXT_LENGTH = 8_192;
+
+/**
+ * The record as it came, with the reason in headers that Kafka Streams uses (KIP-1034). Where that does not `fit`, it
+ * lacks the stack, then its value, then its key and own headers; the header `omitted` says so.
+ */
+export function deadLetter(
+  { topic, record, error }: Failure,
+  partition: number,
+  fits: (record: SinkRecord) => boolean,
+): SinkRecord {
+  const about = {
+    exception: error instanceof Error ? error.name : typeof error,
+    message: messageOf(error),
+    stacktrace: error instanceof Error ? error.stack ?? "" : "",
+    topic,
+    partition: String(partition),
+    offset: String(record.offset),
+  };
+  const letter = (texts: Record<string, string>, { key, value, headers }: Omit<SinkRecord, "timestamp">) => ({
+    key,
+    value,
+    timestamp: Math.max(0, Number(record.timestamp)),
+    headers: [
+      ...headers,
+      ...Object.entries(texts).map(([name, text]): Header => ({
+        key: `__streams.errors.${name}`,
+        value: encodeUtf8(text.slice(0, MAX_TEXT_LENGTH)),
+      })),
+    ],
+  });
+  const whole = letter(about, record);
+  if (fits(whole)) return whole;
+  const short = { ...about, stacktrace: "", message: about.message.slice(0, 200) };
+  const { key, headers } = record;
+  return [letter(short, record), letter({ ...short, omitted: "value" }, { key, value: null, headers })].find(
+    fits,
+  ) ??
+    letter({ ...short, omitted: "key, value, headers" }, { key: null, value: null, headers: [] });
+}

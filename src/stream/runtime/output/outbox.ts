@@ -1,0 +1,74 @@
+/** Sends the records of tasks in their order, also when the producer has to wait. */
+
+import type { Cluster } from "../../../client/cluster.ts";
+import { partitionOfKey } from "../../../client/partitioner.ts";
+import type { ProducerRecord } from "../../../client/producer/options.ts";
+import { Deque } from "../../../core/collections/deque.ts";
+import { copyOfRecord, type SinkRecord } from "../../records.ts";
+import type { Writer } from "./writer.ts";
+
+interface Waiting {
+  readonly topic: string;
+  readonly record: SinkRecord;
+}
+
+export class Outbox {
+  readonly #cluster: Cluster;
+  readonly #writer: Writer;
+  readonly #waiting = new Deque<Waiting>();
+  #sending: Promise<void> | null = null;
+  /** Whether anything was sent since this was last set to false. */
+  isUsed = false;
+
+  constructor(cluster: Cluster, writer: Writer) {
+    this.#cluster = cluster;
+    this.#writer = writer;
+  }
+
+  /** Sends a record. Its bytes may change after the call. Throws the errors of its partitioner, where it can. */
+  send(topic: string, given: SinkRecord): void {
+    const isKnown = given.partitioner !== undefined && this.#cluster.known(topic) !== undefined;
+    const record = isKnown
+      ? { ...given, partition: this.#placed(topic, given).partition, partitioner: undefined }
+      : given;
+    this.isUsed = true;
+    if (this.#sending === null && this.#isReadyFor(topic, record)) {
+      // A writer that is ready returns no promise.
+      void this.#writer.send(topic, this.#placed(topic, record));
+      return;
+    }
+    const partitionKey = record.partitionKey?.slice();
+    this.#waiting.pushLast({ topic, record: { ...copyOfRecord(record), partitionKey } });
+    this.#sending ??= this.#sendWaiting();
+    // `busy` reports the error.
+    this.#sending.catch(() => {});
+  }
+
+  /** Null when the producer accepts more records; otherwise wait for it. Rejects when a topic is not available. */
+  get busy(): Promise<void> | null {
+    return this.#sending;
+  }
+
+  #isReadyFor(topic: string, { partitionKey, partitioner }: SinkRecord): boolean {
+    const isPlaced = (partitionKey ?? partitioner) === undefined || this.#cluster.known(topic) !== undefined;
+    return isPlaced && this.#writer.isReadyFor(topic);
+  }
+
+  async #sendWaiting(): Promise<void> {
+    for (let next = this.#waiting.takeFirst(); next !== undefined; next = this.#waiting.takeFirst()) {
+      const { topic, record } = next;
+      if (record.partitionKey ?? record.partitioner) {
+        await this.#cluster.topic(topic, { allowAutoCreate: true });
+      }
+      await this.#writer.send(topic, this.#placed(topic, record));
+    }
+    this.#sending = null;
+  }
+
+  #placed(topic: string, record: SinkRecord): ProducerRecord {
+    const { partitionKey, partitioner } = record;
+    if (partitionKey === undefined && partitioner === undefined) return record;
+    const count = this.#cluster.known(topic)!.partitions.length;
+    return { ...record, partition: partitioner?.(count) ?? partitionOfKey(partitionKey!, count) };
+  }
+}

@@ -1,0 +1,109 @@
+/** Stores the output of tasks and their offsets: in one transaction (exactly once), or one after the other. */
+
+import type { Cluster } from "../../../client/cluster.ts";
+import { BrokerError } from "../../../client/errors.ts";
+import { NO_GENERATION } from "../../../client/group/consumer_protocol.ts";
+import type { GroupConsumer } from "../../../client/group/member/group_consumer.ts";
+import type { OffsetToCommit } from "../../../client/group/group_offsets.ts";
+import { keyOf } from "../../../client/group/topic_partitions.ts";
+import type { TopicPartition } from "../../../client/leaders.ts";
+import type { DeliveryReport, ProducerOptions, ProducerRecord } from "../../../client/producer/options.ts";
+import { Producer } from "../../../client/producer/producer.ts";
+import {
+  TransactionalProducer,
+  type TransactionalProducerOptions,
+} from "../../../client/transactions/transactional_producer.ts";
+import { ErrorCode } from "../../../protocol/error_codes.ts";
+import { MAX_RECORD_BYTES } from "../topics/topic_limits.ts";
+
+export type Guarantee = "exactly-once" | "at-least-once";
+
+export interface Writer {
+  /** Like `Producer.isReadyFor`. */
+  isReadyFor(topic: string): boolean;
+  /** Like `Producer.send`. A record that cannot be stored makes {@link commit} fail. */
+  send(topic: string, record: ProducerRecord): Promise<void> | undefined;
+  /** Resolves when all records are stored and the offsets are committed. */
+  commit(offsets: readonly OffsetToCommit[]): Promise<void>;
+  /** The offset behind the last record that a broker has acknowledged; -1 when unknown. */
+  endOf(place: TopicPartition): number;
+  /** The transaction timeout that the brokers have accepted, in milliseconds; Infinity without transactions. */
+  readonly timeoutMs: number;
+  /** Aborts an open transaction, and stops. Never rejects. */
+  close(): Promise<void>;
+}
+
+/** Tasks send many small records. The linger may be long, because each commit flushes. */
+const PRODUCER_OPTIONS = { batchBytes: 131_072, lingerMs: 100, maxRequestBytes: MAX_RECORD_BYTES } as const;
+
+/** Follows the acknowledgements of a producer. */
+class Deliveries {
+  failure: Error | null = null;
+  readonly #ends = new Map<string, number>();
+
+  readonly onDelivery = (report: DeliveryReport): void => {
+    this.failure ??= report.error;
+    if (report.baseOffset >= 0) this.#ends.set(keyOf(report), report.baseOffset + report.count);
+  };
+
+  readonly endOf = (place: TopicPartition): number => this.#ends.get(keyOf(place)) ?? -1;
+}
+
+/** The group has removed this instance: others may already have its tasks. */
+export function removedFrom(groupId: string): BrokerError {
+  return new BrokerError(`group "${groupId}"`, ErrorCode.UNKNOWN_MEMBER_ID, "it has removed this instance");
+}
+
+export async function exactlyOnceWriter(
+  cluster: Cluster,
+  consumer: Pick<GroupConsumer, "memberId" | "generationId">,
+  { groupId, ...options }: TransactionalProducerOptions & { readonly groupId: string },
+): Promise<Writer> {
+  const { onDelivery, endOf } = new Deliveries();
+  const producer = await TransactionalProducer.init(cluster, {
+    ...PRODUCER_OPTIONS,
+    ...options,
+    onDelivery,
+  });
+  producer.begin();
+  return {
+    endOf,
+    timeoutMs: producer.timeoutMs,
+    isReadyFor: (topic) => producer.isReadyFor(topic),
+    send: (topic, record) => producer.send(topic, record),
+    async commit(offsets) {
+      const { memberId, generationId } = consumer;
+      // A coordinator checks the membership only when the request names a member.
+      if (generationId === NO_GENERATION) throw removedFrom(groupId);
+      await producer.sendOffsets({ groupId, memberId, generationId, groupInstanceId: null }, offsets);
+      await producer.commit();
+      producer.begin();
+    },
+    close: () => producer.close(),
+  };
+}
+
+export function atLeastOnceWriter(
+  cluster: Cluster,
+  consumer: GroupConsumer,
+  options: Partial<ProducerOptions> = {},
+): Writer {
+  const deliveries = new Deliveries();
+  const producer = new Producer(cluster, {
+    ...PRODUCER_OPTIONS,
+    ...options,
+    onDelivery: deliveries.onDelivery,
+  });
+  return {
+    endOf: deliveries.endOf,
+    timeoutMs: Infinity,
+    isReadyFor: (topic) => producer.isReadyFor(topic),
+    send: (topic, record) => producer.send(topic, record),
+    async commit(offsets) {
+      await producer.flush();
+      if (deliveries.failure !== null) throw deliveries.failure;
+      await consumer.commit(offsets);
+    },
+    close: () => Promise.resolve(producer.abort()),
+  };
+}

@@ -1,0 +1,235 @@
+/** What an application remembers of itself, in a topic of its own: its stores, its topics, and how it writes keys. */
+
+import { createMissingTopics } from "../../../client/admin/topics.ts";
+import type { Cluster } from "../../../client/cluster.ts";
+import { TopicFollower } from "../../../client/consumer/topic_follower.ts";
+import { BrokerError } from "../../../client/errors.ts";
+import { Producer } from "../../../client/producer/producer.ts";
+import { storeRecords } from "../../../client/producer/store_records.ts";
+import { encodeUtf8, textOf } from "../../../core/bytes/bytes.ts";
+import { UsageError } from "../../../core/errors.ts";
+import { ErrorCode } from "../../../protocol/error_codes.ts";
+import { type KnownStore, knownStores, storeChanges } from "../../graph/store_changes.ts";
+import { internalTopics, type Topology } from "../../graph/topology.ts";
+import { hasLostGroup, hasPositions, lostTopics, trimmedStarts, warnOfRetention } from "./state_checks.ts";
+
+const KEY = "application";
+
+export const applicationTopic = (applicationId: string) => `${applicationId}-sluice-application`;
+
+export interface Remembered {
+  readonly stores: readonly KnownStore[];
+  /** All internal topics that it has ever had. */
+  readonly topics: readonly string[];
+  readonly sortsKeys: boolean;
+  /** The start offsets of trimmed changelogs whose loss was accepted, by partition. */
+  readonly trimmed: Readonly<Record<string, number>>;
+}
+
+/** Null when the application has no such record. Throws {@link UsageError} for a record that is not ours. */
+export async function readApplication(cluster: Cluster, applicationId: string): Promise<Remembered | null> {
+  const topic = applicationTopic(applicationId);
+  await cluster.refresh([topic]);
+  if (cluster.known(topic) === undefined) return null;
+  let text: string | null = null;
+  await new TopicFollower(topic, {
+    clear: () => text = null,
+    apply(fetched) {
+      for (const { key, value } of fetched.records()) {
+        if (key !== null && textOf(key) === KEY) text = value === null ? null : textOf(value) ?? "";
+      }
+    },
+  }).read(cluster);
+  return text === null ? null : parsed(text, topic);
+}
+
+function parsed(text: string, topic: string): Remembered {
+  try {
+    const { stores, topics, sortsKeys, trimmed = {} } = JSON.parse(text) as Remembered;
+    const isValid = typeof sortsKeys === "boolean" && topics.every((one) => typeof one === "string") &&
+      stores.every(({ name }) => typeof name === "string");
+    if (isValid) return { stores, topics, sortsKeys, trimmed: { ...trimmed } };
+  } catch {
+    // Refused below.
+  }
+  throw new UsageError(
+    `invalid record "${KEY}" in topic "${topic}"; expected the one that Sluice writes there`,
+  );
+}
+
+export function isDenied(error: unknown): boolean {
+  return error instanceof BrokerError && error.code === ErrorCode.TOPIC_AUTHORIZATION_FAILED;
+}
+
+export class Application {
+  readonly #cluster: Cluster;
+  readonly #topology: Topology;
+  readonly #isAccepted: boolean;
+  /** The internal topics of the program that the application has had. */
+  #expected: readonly string[] = [];
+  /** The record to write once the program runs; null when there is nothing new. */
+  #next: Remembered | null = null;
+
+  /** With `isAccepted`, the checks warn where they would refuse a loss of state. */
+  constructor(cluster: Cluster, topology: Topology, { isAccepted }: { readonly isAccepted: boolean }) {
+    this.#isAccepted = isAccepted;
+    this.#cluster = cluster;
+    this.#topology = topology;
+  }
+
+  /**
+   * Compares the program with what the application remembers, before its topics are created. Warns of stores that begin
+   * or end, and throws {@link UsageError} where state would be lost or misread.
+   */
+  async check(): Promise<void> {
+    const { applicationId, keyForm } = this.#topology;
+    const { logger } = this.#cluster.options;
+    const internal = [...internalTopics(this.#topology)];
+    const stores = knownStores(this.#topology);
+    // Looked at first: a new application writes its record before it creates these.
+    await this.#cluster.refresh(internal);
+    const existing = internal.filter((topic) => this.#cluster.known(topic) !== undefined);
+    keyForm.onTwoOrders = (key) =>
+      logger.warn("keys with the same properties in another order are different keys in this application", {
+        reason:
+          `${key}; write them in one order, or run "sluice stream reset ${applicationId}", which deletes its state`,
+      });
+    try {
+      const former = await readApplication(this.#cluster, applicationId);
+      for (const topic of existing) if (!former?.topics.includes(topic)) await this.#checkOwner(topic);
+      const trimmed = await this.#checkChangelogs(existing, former);
+      const sortsKeys = keyForm.isSorted = former?.sortsKeys ?? existing.length === 0;
+      const next = {
+        stores,
+        topics: [...new Set([...former?.topics ?? [], ...internal])],
+        sortsKeys,
+        trimmed,
+      };
+      if (former !== null) {
+        this.#compare(former, stores);
+        const isNew = (topic: string) =>
+          stores.some((one) => one.topic === topic) && !former.stores.some((one) => one.topic === topic);
+        this.#expected = internal.filter((topic) => former.topics.includes(topic) && !isNew(topic));
+        if (JSON.stringify(next) !== JSON.stringify(former)) this.#next = next;
+      } else if (internal.length > 0) {
+        await this.#warnOfNew(stores.filter(({ topic, isFilled }) => !isFilled && !existing.includes(topic)));
+        await this.#write(next);
+      }
+    } catch (error) {
+      if (!isDenied(error)) throw error;
+      keyForm.isSorted = false;
+      logger.warn("the application cannot save its list of stores, so program changes are not checked", {
+        reason: (error as Error).message,
+      });
+    }
+  }
+
+  /** Throws {@link UsageError} when a changelog was deleted. Call it before the `missing` topics are created. */
+  async checkMissing(missing: readonly string[]): Promise<void> {
+    const expected = missing.filter((topic) => this.#expected.includes(topic));
+    const lost = await lostTopics(this.#cluster, this.#topology.applicationId, expected);
+    const stores = knownStores(this.#topology).filter(({ topic }) => lost.includes(topic));
+    if (stores.length > 0) {
+      this.#refuse(
+        stores.map(({ name, topic }) =>
+          `changelog "${topic}" is missing, so store "${name}" begins empty, without the records read so far`
+        ).join("; "),
+      );
+    }
+    for (const topic of lost) {
+      if (stores.some((one) => one.topic === topic)) continue;
+      this.#cluster.options.logger.warn(`repartition topic "${topic}" is missing, and is created again`, {
+        reason: "its unprocessed records and the stream time of its tasks are lost",
+      });
+    }
+  }
+
+  /** Remembers the program, once the group has accepted it. */
+  async onRunning(): Promise<void> {
+    this.#expected = [...internalTopics(this.#topology)];
+    if (this.#next !== null) await this.#write(this.#next);
+    this.#next = null;
+  }
+
+  /** Store "eu-n" of application "shop" and store "n" of "shop-eu" have changelogs of the same name. */
+  async #checkOwner(topic: string): Promise<void> {
+    const parts = topic.split("-");
+    for (let count = 1; count <= parts.length - 2; count++) {
+      const other = parts.slice(0, count).join("-");
+      if (other === this.#topology.applicationId) continue;
+      // The user needs no permission for the topics of other applications.
+      const remembered = await readApplication(this.#cluster, other)
+        .catch((error) => isDenied(error) ? null : Promise.reject(error));
+      if (!remembered?.topics.includes(topic)) continue;
+      throw new UsageError(
+        `topic "${topic}" belongs to application "${other}"; ` +
+          "give the store or the repartition another name, or this program another application id",
+      );
+    }
+  }
+
+  /** Resolves with the starts of the trimmed ones. */
+  async #checkChangelogs(
+    existing: readonly string[],
+    former: Remembered | null,
+  ): Promise<Remembered["trimmed"]> {
+    const { applicationId, subtopologies } = this.#topology;
+    const changelogs = subtopologies.flatMap(({ stores }) => stores).map(({ changelog }) => changelog)
+      .filter(({ topic }) => existing.includes(topic));
+    await warnOfRetention(this.#cluster, changelogs);
+    const trimmed = await trimmedStarts(this.#cluster, changelogs);
+    const losses = Object.entries(trimmed).filter(([place, start]) => start !== former?.trimmed[place]);
+    if (losses.length > 0) {
+      this.#refuse(
+        `records were deleted from changelog ${
+          losses.map(([place, start]) => `${place} before offset ${start}`).join(", ")
+        }, so a store that is restored from it may lack rows`,
+      );
+    }
+    if (await hasLostGroup(this.#cluster, applicationId, changelogs.map(({ topic }) => topic))) {
+      this.#refuse(
+        `group "${applicationId}" was deleted or its offsets have expired, but the stores have state, ` +
+          'so records may count twice; "sluice group import" restores exported offsets',
+      );
+    }
+    return trimmed;
+  }
+
+  #refuse(problem: string): void {
+    if (!this.#isAccepted) throw new UsageError(`${problem}. ${this.#waysOut}`);
+    this.#cluster.options.logger.warn(problem);
+  }
+
+  get #waysOut(): string {
+    return '--accept-state-changes continues anyway, and results may then be wrong. "sluice stream ' +
+      `reset ${this.#topology.applicationId}" deletes all state, and all results are written again.`;
+  }
+
+  #compare(former: Remembered, stores: readonly KnownStore[]): void {
+    const { applicationId } = this.#topology;
+    const { conflicts, notes } = storeChanges(former.stores, stores);
+    if (conflicts.length > 0 && !this.#isAccepted) {
+      throw new UsageError(
+        `the stores of "${applicationId}" have changed: ${conflicts.join("; ")}. ` +
+          'To keep a state, give its operator the former name, as in count({ store: "NAME" }). ' +
+          this.#waysOut,
+      );
+    }
+    for (const note of [...conflicts, ...notes]) this.#cluster.options.logger.warn(note);
+  }
+
+  /** An application without a record may have run before: without stores, or with an earlier release. */
+  async #warnOfNew(stores: readonly KnownStore[]): Promise<void> {
+    if (stores.length === 0 || !await hasPositions(this.#cluster, this.#topology.applicationId)) return;
+    for (const note of storeChanges([], stores).notes) this.#cluster.options.logger.warn(note);
+  }
+
+  async #write(remembered: Remembered): Promise<void> {
+    const name = applicationTopic(this.#topology.applicationId);
+    const configs = [["cleanup.policy", "compact"]] as const;
+    await createMissingTopics(this.#cluster, [{ name, partitions: 1, replicationFactor: -1, configs }]);
+    const producer = new Producer(this.#cluster, { idempotent: false, maxInFlight: 1, lingerMs: 0 });
+    const record = { key: encodeUtf8(KEY), value: encodeUtf8(JSON.stringify(remembered)), partition: 0 };
+    await storeRecords(producer, name, [record]).finally(() => producer.abort());
+  }
+}

@@ -1,0 +1,162 @@
+/**
+ * The stores of a task in this instance, and how far they have its changelogs. On disk they are a copy of what was
+ * committed: changes count there with a checkpoint only, and a checkpoint follows a commit.
+ */
+
+import type { Cluster } from "../../../client/cluster.ts";
+import { EARLIEST, findOffsets, LATEST } from "../../../client/offsets.ts";
+import { decodeUtf8, encodeUtf8 } from "../../../core/bytes/bytes.ts";
+import type { Database, Table } from "../../../platform/database.ts";
+import type { StateMemory } from "../../stores/rows/memory.ts";
+import { type StateSummary, TaskState } from "../../task/task_state.ts";
+import type { Subtopology, Topology } from "../../graph/topology.ts";
+import type { StateDirectory } from "./state_directory.ts";
+import type { TopicLimits } from "../topics/topic_limits.ts";
+import { heldSubtopologies } from "../topics/upstream.ts";
+
+/** The least time between checkpoints, in milliseconds. */
+const CHECKPOINT_INTERVAL_MS = 2_000;
+/** The time between checkpoints is also so many times what the last one took. */
+const CHECKPOINT_SPACING = 20;
+/** Changes when the rows in a database get another form: old ones are then built again. */
+const FORMAT = 1;
+const SUMMARY_TABLE = "summary";
+const SUMMARY_KEY = encodeUtf8("summary");
+
+/** What all tasks and standby copies of a session share. */
+export interface StateParts {
+  readonly cluster: Cluster;
+  readonly topology: Topology;
+  readonly memory: StateMemory;
+  /** Null where stores are in memory. */
+  readonly directory: StateDirectory | null;
+  readonly limits: TopicLimits;
+}
+
+interface Checkpoint extends StateSummary {
+  /** The format, and the stores with their layouts and the ids of their changelogs. */
+  readonly identity: string;
+  readonly positions: readonly (readonly [topic: string, offset: number])[];
+  /** In Unix milliseconds. */
+  readonly writtenMs: number;
+}
+
+export class LocalState {
+  readonly state: TaskState;
+  /** The next offsets of the changelogs, by topic; missing for those of which the stores have nothing yet. */
+  readonly positions = new Map<string, number>();
+  readonly #parts: StateParts;
+  readonly #subtopology: Subtopology;
+  readonly #partition: number;
+  #opening: Promise<void> | null = null;
+  #disk: { readonly database: Database; readonly summaries: Table; readonly identity: string } | null = null;
+  #dueMs = 0;
+  /** The positions of the last checkpoint, as text. */
+  #saved = "";
+  #isClosed = false;
+
+  constructor(parts: StateParts, subtopology: Subtopology, partition: number) {
+    this.#parts = parts;
+    this.#subtopology = subtopology;
+    this.#partition = partition;
+    const { topology, memory, limits } = parts;
+    this.state = new TaskState(subtopology.stores, memory, {
+      keyForm: topology.keyForm,
+      isTimeHeld: heldSubtopologies(topology).has(subtopology),
+      maxRowBytes: (topic) => limits.maxRowBytes(topic),
+    });
+  }
+
+  /** Takes the last checkpoint, if it can be used. Called before the stores get a record. */
+  open(): Promise<void> {
+    return this.#opening ??= this.#open().catch((error) => {
+      this.#opening = null;
+      throw error;
+    });
+  }
+
+  /** Throws when the database has failed, also if the program has caught that error. */
+  check(): void {
+    this.#disk?.summaries.get(SUMMARY_KEY);
+  }
+
+  /** Writes a checkpoint if one is due. The stores must have exactly what {@link positions} say. */
+  async checkpoint({ isForced = false }: { readonly isForced?: boolean } = {}): Promise<void> {
+    const { clock } = this.#parts.cluster.options;
+    const startMs = clock.monotonicMs();
+    if (this.#disk === null || (!isForced && startMs < this.#dueMs)) return;
+    const positions = [...this.positions];
+    if (positions.join() === this.#saved) return;
+    const { database, summaries, identity } = this.#disk;
+    const checkpoint: Checkpoint = { ...this.state.save(), identity, positions, writtenMs: clock.wallMs() };
+    summaries.put(SUMMARY_KEY, encodeUtf8(JSON.stringify(checkpoint)));
+    await database.commit();
+    this.#saved = positions.join();
+    const nowMs = clock.monotonicMs();
+    this.#dueMs = nowMs + Math.max(CHECKPOINT_INTERVAL_MS, CHECKPOINT_SPACING * (nowMs - startMs));
+  }
+
+  /** Frees the memory; the disk keeps the last checkpoint. */
+  close(): void {
+    this.#isClosed = true;
+    this.state.close();
+    void this.#disk?.database.close();
+    this.#disk = null;
+  }
+
+  async #open(): Promise<void> {
+    const { directory, cluster } = this.#parts;
+    if (directory === null || this.#subtopology.stores.length === 0) return;
+    const identity = await this.#identity();
+    if (this.#isClosed) return;
+    const name = `${this.#subtopology.id}_${this.#partition}`;
+    const database = await directory.open(name, (found) => this.#problemOf(checkpointIn(found), identity));
+    if (this.#isClosed) return void database.close();
+    try {
+      this.#disk = { database, identity, summaries: database.table(SUMMARY_TABLE) };
+    } catch (error) {
+      void database.close();
+      throw error;
+    }
+    const checkpoint = checkpointIn(database);
+    this.state.attach(database, checkpoint);
+    for (const [topic, offset] of checkpoint?.positions ?? []) this.positions.set(topic, offset);
+    this.#saved = [...this.positions].join();
+    this.#dueMs = cluster.options.clock.monotonicMs() + CHECKPOINT_INTERVAL_MS;
+  }
+
+  /** A topic gets a new id when it is created again, and has another one in each cluster. */
+  async #identity(): Promise<string> {
+    const stores: unknown[] = [];
+    for (const { name, spec, changelog } of this.#subtopology.stores) {
+      const { topicId } = await this.#parts.cluster.topic(changelog.topic);
+      stores.push([name, topicId, spec.layout, spec.retentionMs, spec.historyMs]);
+    }
+    return JSON.stringify([FORMAT, this.#partition, this.#parts.topology.keyForm.isSorted, stores]);
+  }
+
+  async #problemOf(checkpoint: Checkpoint | null, identity: string): Promise<string | null> {
+    if (checkpoint === null) return null;
+    if (checkpoint.identity !== identity) return "the local files belong to other stores or changelogs";
+    const { cluster, limits } = this.#parts;
+    const places = checkpoint.positions.map(([topic]) => ({ topic, partition: this.#partition }));
+    const starts = await findOffsets(cluster, places, { timestamp: EARLIEST });
+    const ends = await findOffsets(cluster, places, { timestamp: LATEST });
+    const ageMs = cluster.options.clock.wallMs() - checkpoint.writtenMs;
+    for (const [index, [topic, offset]] of checkpoint.positions.entries()) {
+      if (offset < starts[index]! || offset > ends[index]!) {
+        return `${topic} no longer has offset ${offset}`;
+      }
+      // The marker of the last transaction follows the position.
+      if (ends[index]! > offset + 1 && ageMs > limits.tombstonesKeptMs(topic)) {
+        return `the local files are older than delete.retention.ms of ${topic}, so they may contain deleted rows`;
+      }
+    }
+    return null;
+  }
+}
+
+function checkpointIn(database: Database): Checkpoint | null {
+  const bytes = database.table(SUMMARY_TABLE).get(SUMMARY_KEY);
+  return bytes === null ? null : JSON.parse(decodeUtf8(bytes, 0, bytes.length));
+}

@@ -1,0 +1,183 @@
+/** Responds to queries of the stores of an instance, with their committed rows. */
+
+import { createMissingTopics } from "../../../client/admin/topics.ts";
+import { Cluster } from "../../../client/cluster.ts";
+import {
+  type FoundRow,
+  MAX_QUERY_ROWS,
+  queriesTopic,
+  QueryChannel,
+  type QueryResponse,
+  type StoreQuery,
+} from "../../../client/stream_queries.ts";
+import { messageOf, UsageError } from "../../../core/errors.ts";
+import type { Timer } from "../../../platform/platform.ts";
+import type { GlobalTables } from "../../task/global_tables.ts";
+import { type KeyOfText, rowsOf } from "../../store_queries.ts";
+import type { Store } from "../../stores/store.ts";
+import { endsTask } from "../../task/task_error.ts";
+import type { Subtopology, Topology } from "../../graph/topology.ts";
+import { jsonOf, storedText, valueOfStored } from "../../serdes/values.ts";
+import { isDenied } from "./application.ts";
+import type { RunningTask } from "../running_task.ts";
+
+const POLL_MS = 5_000;
+const RETRY_MS = 1_000;
+/** The most characters of the rows in one response: with three bytes each they still fit into a record. */
+const MAX_RESPONSE_LENGTH = 300_000;
+
+/** Responses have rows of stores, and nobody reads them later. */
+const topicConfigs = [["cleanup.policy", "delete"], ["retention.ms", "60000"], [
+  "segment.ms",
+  "600000",
+]] as const;
+
+interface QueryParts {
+  readonly topology: Topology;
+  readonly instanceName: string;
+  /** How many tasks a subtopology with stores has. */
+  taskCountOf(subtopology: Subtopology): number;
+  /** Resolves with null while the stores cannot be read. */
+  readCommitted<T>(read: (tasks: readonly RunningTask[], globals: GlobalTables) => T): Promise<T | null>;
+}
+
+/** Creates the topic of queries; false when the user may not. */
+export async function prepareQueries(cluster: Cluster, applicationId: string): Promise<boolean> {
+  const name = queriesTopic(applicationId);
+  try {
+    await cluster.refresh([name]);
+    if (cluster.known(name) !== undefined) return true;
+    await createMissingTopics(cluster, [{
+      name,
+      partitions: 1,
+      replicationFactor: -1,
+      configs: topicConfigs,
+    }]);
+    await cluster.topic(name, { allowAutoCreate: true });
+    return true;
+  } catch (error) {
+    if (!isDenied(error)) throw error;
+    cluster.options.logger.warn("the stores cannot be queried", { reason: messageOf(error) });
+    return false;
+  }
+}
+
+export class QueryServer {
+  readonly #cluster: Cluster;
+  readonly #parts: QueryParts;
+  #timer: Timer | null = null;
+  #isClosed = false;
+
+  constructor(cluster: Cluster["options"], parts: QueryParts) {
+    this.#cluster = new Cluster(cluster);
+    this.#parts = parts;
+    this.#start();
+  }
+
+  close(): void {
+    this.#isClosed = true;
+    this.#timer?.cancel();
+    this.#cluster.close();
+  }
+
+  #start(): void {
+    const { logger, timers } = this.#cluster.options;
+    this.#serve().catch((error) => {
+      if (this.#isClosed) return;
+      logger.warn("queries of the stores have failed", { reason: messageOf(error) });
+      if (!isDenied(error)) this.#timer = timers.after(RETRY_MS, () => this.#start());
+    });
+  }
+
+  async #serve(): Promise<void> {
+    const { applicationId } = this.#parts.topology;
+    if (!await prepareQueries(this.#cluster, applicationId)) return;
+    const channel = await QueryChannel.open(this.#cluster, applicationId);
+    while (!this.#isClosed) {
+      // A client that has waited has asked several times.
+      for (const [key, query] of new Map(await channel.receive("request/", POLL_MS))) {
+        const response = await this.#parts.readCommitted((tasks, globals) =>
+          this.#respond(query as StoreQuery, tasks, globals)
+        );
+        if (response !== null) await channel.send(key.replace("request", "response"), response);
+      }
+    }
+  }
+
+  #respond(query: StoreQuery, running: readonly RunningTask[], globals: GlobalTables): QueryResponse {
+    const { topology: { subtopologies, globalTables }, instanceName: instance } = this.#parts;
+    const subtopology = subtopologies.find(({ stores }) => stores.some(({ name }) => name === query.store));
+    const global = globals.state.store(query.store);
+    if (subtopology === undefined && global === undefined) {
+      const names = [
+        ...subtopologies.flatMap(({ stores }) => stores),
+        ...globalTables.map(({ spec }) => spec),
+      ];
+      const known = names.map(({ name }) => name).join(", ");
+      return {
+        problem: "unknown",
+        message: `unknown store "${String(query.store).slice(0, 300)}"; expected ${known}`,
+      };
+    }
+    const own = running.filter((one) => one.subtopology.id === subtopology?.id && one.isFilled);
+    const stores = global !== undefined
+      ? [[0, global] as const]
+      : own.map(({ task, local }) => [task.partition, local.state.store(query.store)!] as const);
+    try {
+      return {
+        instance,
+        taskCount: global !== undefined ? 1 : this.#parts.taskCountOf(subtopology!),
+        tasks: find(stores, query),
+      };
+    } catch (error) {
+      if (endsTask(error)) throw error;
+      return {
+        problem: "invalid",
+        message: `invalid query of store "${query.store}": ${messageOf(error).slice(0, 1_000)}`,
+      };
+    }
+  }
+}
+
+/** Text stands for itself where it is no JSON of another type, or where the keys are text. */
+const keyOfJson: KeyOfText = (text, keys) => {
+  if (keys.isText) return text;
+  try {
+    return JSON.parse(text) ?? text;
+  } catch {
+    return text;
+  }
+};
+
+/** The first rows of all `stores` together, by partition. */
+function find(stores: readonly (readonly [number, Store])[], query: StoreQuery) {
+  const { limit, isTyped } = query;
+  if (!Number.isInteger(limit) || limit < 1 || limit > MAX_QUERY_ROWS) {
+    throw new UsageError(`limit is ${limit}; expected 1 to ${MAX_QUERY_ROWS}`);
+  }
+  const write = isTyped ? storedText : jsonOf;
+  const scan = (store: Store, keyOf: KeyOfText) => {
+    const rows: FoundRow[] = [];
+    for (const row of rowsOf(store, query, keyOf)) {
+      if (rows.push({ ...row, key: write(row.key), value: write(row.value) }) === limit) break;
+    }
+    return rows;
+  };
+  const all = stores.flatMap(([partition, store]) => {
+    const rows = scan(store, isTyped ? valueOfStored : keyOfJson);
+    // A key such as 42 may be a number or text in a store whose keys are JSON.
+    const found = rows.length === 0 && !isTyped && query.key !== undefined && store.keys?.isJson
+      ? scan(store, (text) => text)
+      : rows;
+    return found.map((row) => ({ partition, row }));
+  }).sort((one, other) => one.row.order < other.row.order ? -1 : 1).slice(0, limit);
+  if (JSON.stringify(all).length > MAX_RESPONSE_LENGTH) {
+    throw new UsageError(
+      `the result exceeds ${MAX_RESPONSE_LENGTH} characters; request fewer rows with a limit`,
+    );
+  }
+  return stores.map(([partition]) => ({
+    partition,
+    rows: all.filter((one) => one.partition === partition).map(({ row }) => row),
+  }));
+}

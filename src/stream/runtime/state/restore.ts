@@ -1,0 +1,89 @@
+/** Restores the stores of a task from their changelogs, up to the last commit. */
+
+import type { Cluster } from "../../../client/cluster.ts";
+import { fetchOnce } from "../../../client/consumer/fetch_once.ts";
+import type { FetchedRecords } from "../../../client/consumer/fetched.ts";
+import { BrokerError } from "../../../client/errors.ts";
+import type { TopicPartition } from "../../../client/leaders.ts";
+import { EARLIEST, findOffsets, LATEST } from "../../../client/offsets.ts";
+import { ErrorCode } from "../../../protocol/error_codes.ts";
+import type { TaskState } from "../../task/task_state.ts";
+import type { StoreDescription } from "../../graph/topology.ts";
+import type { LocalState } from "./local_state.ts";
+
+const PIECE_BYTES = 1_048_576;
+/** The interval of fetches while a transaction in a changelog is open, in milliseconds. */
+const LOOK_AGAIN_MS = 20;
+
+export interface RestoreOptions {
+  readonly partition: number;
+  /** Whether this instance still has the task. */
+  readonly isWanted: () => boolean;
+}
+
+type Restored = Pick<LocalState, "positions" | "checkpoint"> & { readonly state: Pick<TaskState, "restore"> };
+
+/** Restores one store after the other, from where each is; resolves with the number of records. */
+export async function restoreStores(
+  cluster: Cluster,
+  local: Restored,
+  stores: readonly StoreDescription[],
+  options: RestoreOptions,
+): Promise<number> {
+  let count = 0;
+  for (const store of stores) {
+    if (options.isWanted()) count += await restoreStore(cluster, local, store, options);
+  }
+  return count;
+}
+
+/** The next committed records of a changelog. */
+export function fetchPiece(cluster: Cluster, place: TopicPartition, offset: number): Promise<FetchedRecords> {
+  return fetchOnce(cluster, place, { offset, maxBytes: PIECE_BYTES, isolation: "read_committed" });
+}
+
+async function restoreStore(
+  cluster: Cluster,
+  local: Restored,
+  { name, changelog: { topic, retentionMs } }: StoreDescription,
+  { partition, isWanted }: RestoreOptions,
+): Promise<number> {
+  const place = { topic, partition };
+  // Open transactions are included, so that a restore waits for them. The coordinator may have committed the last
+  // transaction of the former instance while its marker is not yet in the changelog.
+  const end = (await findOffsets(cluster, [place], { timestamp: LATEST }))[0]!;
+  const start = local.positions.get(topic) ??
+    (await findOffsets(cluster, [place], { timestamp: EARLIEST }))[0]!;
+  if (start > end) {
+    // The next session has no copy, and reads the topic from its start.
+    throw new BrokerError(
+      `restore ${topic}-${partition} from offset ${start}`,
+      ErrorCode.OFFSET_OUT_OF_RANGE,
+      `it ends at ${end}, so the standby copy has records that the changelog has lost`,
+    );
+  }
+  // The check at the start of the program does not see a later trim.
+  if (start > 0 && retentionMs === null && !local.positions.has(topic)) {
+    cluster.options.logger.warn(`store "${name}" may lack rows`, {
+      reason: `records were deleted from changelog ${topic}-${partition} before offset ${start}`,
+    });
+  }
+  local.positions.set(topic, start);
+  let count = 0;
+  for (let offset = start; offset < end;) {
+    const fetched = await fetchPiece(cluster, place, offset);
+    // The stores are closed then: these records would take memory that is never released.
+    if (!isWanted()) break;
+    for (const record of fetched.records()) {
+      if (record.offset >= end) break;
+      local.state.restore(name, record);
+      count++;
+    }
+    offset = Math.min(fetched.nextOffset, end);
+    local.positions.set(topic, offset);
+    await local.checkpoint();
+    if (fetched.isEmpty) await cluster.options.timers.sleep(LOOK_AGAIN_MS);
+    else await cluster.options.timers.yield();
+  }
+  return count;
+}

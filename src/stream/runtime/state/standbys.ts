@@ -1,0 +1,312 @@
+/** Copies of stores whose tasks run in other instances: they read the changelogs, so that a task can start fast. */
+
+import { Cluster } from "../../../client/cluster.ts";
+import type { FetchedRecords } from "../../../client/consumer/fetched.ts";
+import { BrokerError } from "../../../client/errors.ts";
+import type { CommittedOffset } from "../../../client/group/group_offsets.ts";
+import type { TopicPartition } from "../../../client/leaders.ts";
+import { EARLIEST, findOffsets, LATEST } from "../../../client/offsets.ts";
+import { messageOf } from "../../../core/errors.ts";
+import { DatabaseError } from "../../../platform/database.ts";
+import type { Timer } from "../../../platform/platform.ts";
+import { ErrorCode } from "../../../protocol/error_codes.ts";
+import { markIn } from "../../task/marks.ts";
+import type { Subtopology } from "../../graph/topology.ts";
+import { LocalState, type StateParts } from "./local_state.ts";
+import { fetchPiece } from "./restore.ts";
+import { ACCEPTABLE_LAG, type Lags, type StandbyPlan } from "../standby_assignor.ts";
+
+/** How often to fetch new records, in milliseconds. */
+const INTERVAL_MS = 500;
+/** How long to wait for the leader of a changelog, in milliseconds. */
+const LOOK_TIMEOUT_MS = 1_000;
+
+/** A partition of a changelog that is followed. */
+interface Changelog extends TopicPartition {
+  readonly copy: Following;
+  /** The store that is restored from it. */
+  readonly store: string;
+  /** Its end at the last check. */
+  end: number;
+}
+
+interface Following {
+  readonly name: string;
+  readonly subtopology: Subtopology;
+  readonly partition: number;
+  readonly local: LocalState;
+  readonly changelogs: Changelog[];
+  /** Whether the ends of its changelogs are known. */
+  hasLooked: boolean;
+  hasCaughtUp: boolean;
+}
+
+/** The next offset of a changelog; undefined while it is unknown. */
+const positionOf = ({ copy, topic }: Changelog) => copy.local.positions.get(topic);
+
+interface StandbysParts extends StateParts {
+  readonly committed: (places: readonly TopicPartition[]) => Promise<readonly CommittedOffset[]>;
+  /** Called when the copies are up to date whose tasks are to move here. */
+  readonly onReady: () => void;
+}
+
+export class Standbys {
+  readonly #parts: StandbysParts;
+  readonly #cluster: Cluster;
+  /** By the names of their tasks. */
+  readonly #copies = new Map<string, Following>();
+  #plan: StandbyPlan = { copies: [], moving: [] };
+  /** The tasks whose copies did not fit into memory or could not be read. */
+  readonly #refused = new Set<string>();
+  /** The tasks whose copies the group's leader knows to be up to date. */
+  #reported: ReadonlySet<string> = new Set();
+  #isRestoring = false;
+  #isClosed = false;
+  #timer: Timer | null = null;
+
+  constructor(parts: StandbysParts) {
+    this.#parts = parts;
+    // Large fetches must not delay commits.
+    this.#cluster = new Cluster(parts.cluster.options);
+    parts.memory.onFull = () => this.#giveWay();
+    this.#setTimer(0);
+  }
+
+  /** Starts the new copies of a plan, and drops those that are not in it. */
+  follow(plan: StandbyPlan): void {
+    this.#plan = plan;
+    const wanted = new Set(plan.copies);
+    for (const copy of this.#copies.values()) if (!wanted.has(copy.name)) this.#drop(copy);
+    for (const name of wanted) {
+      if (!this.#isClosed && !this.#copies.has(name) && !this.#refused.has(name)) this.#add(name);
+    }
+    this.#tellReady();
+  }
+
+  /** The lag of each copy, for the group's leader. */
+  lags(): Lags {
+    this.#reported = new Set([...this.#copies.keys()].filter((name) => this.#isReady(name)));
+    return Object.fromEntries([...this.#copies.values()].map((copy) => [copy.name, lagOf(copy)]));
+  }
+
+  /** The session is over, and its copies with it. */
+  get isClosed(): boolean {
+    return this.#isClosed;
+  }
+
+  /** Returns the copy for a task that starts here, and stops following it. */
+  take(name: string): LocalState | null {
+    const copy = this.#copies.get(name);
+    this.#copies.delete(name);
+    return copy?.local ?? null;
+  }
+
+  /** Keeps the state of a task that has ended here as a standby copy. */
+  keep(name: string, local: LocalState): void {
+    if (this.#isClosed) local.close();
+    else this.#add(name, local);
+  }
+
+  close(): void {
+    this.#isClosed = true;
+    this.#timer?.cancel();
+    for (const copy of this.#copies.values()) this.#drop(copy);
+    this.#cluster.close();
+  }
+
+  /** Begins a new copy unless the task has left its state here. */
+  #add(name: string, left: LocalState | null = null): void {
+    const [id, partition] = name.split("_").map(Number) as [number, number];
+    const subtopology = this.#parts.topology.subtopologies[id]!;
+    const local = left ?? new LocalState(this.#parts, subtopology, partition);
+    const hasLooked = left !== null;
+    const copy: Following = {
+      name,
+      subtopology,
+      partition,
+      local,
+      changelogs: [],
+      hasLooked,
+      hasCaughtUp: false,
+    };
+    for (const { name: store, changelog: { topic } } of subtopology.stores) {
+      copy.changelogs.push({ copy, topic, partition, store, end: local.positions.get(topic) ?? 0 });
+    }
+    this.#copies.set(name, copy);
+  }
+
+  #setTimer(delayMs: number): void {
+    if (this.#isClosed) return;
+    const { timers, logger } = this.#cluster.options;
+    this.#timer = timers.after(delayMs, () => {
+      this.#readRound().then((hasMore) => this.#setTimer(hasMore ? 0 : INTERVAL_MS), (error) => {
+        if (!this.#isClosed) logger.debug("could not read changelogs", { reason: messageOf(error) });
+        this.#setTimer(INTERVAL_MS);
+      });
+    });
+  }
+
+  /** Fetches once from each changelog with new records; returns whether there are more. */
+  async #readRound(): Promise<boolean> {
+    const changelogs = await this.#withLeader([...this.#copies.values()].flatMap((copy) => copy.changelogs));
+    if (changelogs.length === 0) return false;
+    const copies = new Set(changelogs.map(({ copy }) => copy));
+    for (const copy of copies) await copy.local.open().catch((error) => this.#onError(copy, error));
+    await this.#look(changelogs.filter((one) => this.#isFollowed(one)));
+    this.#noteCaughtUp();
+    let hasMore = false;
+    for (const changelog of changelogs) {
+      // An end before the position means lost records, or an open transaction: a fetch shows which.
+      if (this.#isFollowed(changelog) && positionOf(changelog) !== changelog.end) {
+        hasMore = await this.#readPiece(changelog) || hasMore;
+      }
+    }
+    this.#tellReady();
+    return hasMore;
+  }
+
+  /** The changelogs that have a leader: they need not wait for the others. */
+  async #withLeader(changelogs: readonly Changelog[]): Promise<readonly Changelog[]> {
+    const hasLeader = ({ topic, partition }: Changelog) =>
+      (this.#cluster.known(topic)?.partitions[partition]?.leaderId ?? -1) >= 0;
+    const lost = changelogs.filter((one) => !hasLeader(one));
+    if (lost.length === 0) return changelogs;
+    await this.#cluster.refresh([...new Set(lost.map(({ topic }) => topic))]);
+    return changelogs.filter(hasLeader);
+  }
+
+  /** Looks up the start and end offsets of changelogs. */
+  async #look(changelogs: readonly Changelog[]): Promise<void> {
+    const find = (places: readonly Changelog[], timestamp: number) =>
+      findOffsets(this.#cluster, places, {
+        timestamp,
+        isolation: "read_committed",
+        timeoutMs: LOOK_TIMEOUT_MS,
+      });
+    const begun = changelogs.filter((one) => positionOf(one) === undefined);
+    const starts = await find(begun, EARLIEST);
+    const ends = await find(changelogs, LATEST);
+    for (const [index, one] of begun.entries()) {
+      if (this.#isFollowed(one)) one.copy.local.positions.set(one.topic, starts[index]!);
+    }
+    for (const [index, one] of changelogs.entries()) {
+      one.end = ends[index]!;
+      one.copy.hasLooked = true;
+    }
+    await this.#followTime([...new Set(changelogs.map(({ copy }) => copy))]);
+  }
+
+  /** Rows of a copy expire no earlier than those of its task, whose time may be held back. */
+  async #followTime(copies: readonly Following[]): Promise<void> {
+    for (const { subtopology, partition, local, changelogs } of copies) {
+      if (!local.state.isTimeHeld) continue;
+      const offsets = await this.#parts.committed(subtopology.sources.map((topic) => ({ topic, partition })));
+      const limitMs = markIn(offsets.find(({ metadata }) => metadata)?.metadata ?? "", "limit");
+      if (this.#isFollowed(changelogs[0]!)) local.state.marks.of("limit").ms = limitMs;
+    }
+  }
+
+  /** Whether there is more to read. */
+  async #readPiece(changelog: Changelog): Promise<boolean> {
+    const { copy, end, store, topic } = changelog;
+    const fetched = await this.#fetch(changelog);
+    if (fetched === null || !this.#isFollowed(changelog)) return false;
+    try {
+      this.#restore(copy.local, store, { fetched, end });
+      const position = Math.max(positionOf(changelog)!, Math.min(fetched.nextOffset, end));
+      copy.local.positions.set(topic, position);
+      await copy.local.checkpoint();
+      return !fetched.isEmpty && position < end;
+    } catch (error) {
+      if (this.#isFollowed(changelog)) this.#refuse(copy, messageOf(error));
+      return false;
+    }
+  }
+
+  #restore(
+    local: LocalState,
+    store: string,
+    { fetched, end }: { fetched: FetchedRecords; end: number },
+  ): void {
+    this.#isRestoring = true;
+    try {
+      for (const record of fetched.records()) if (record.offset < end) local.state.restore(store, record);
+    } finally {
+      this.#isRestoring = false;
+    }
+  }
+
+  /** A copy whose database fails is given up; the next round tries again after other errors. */
+  #onError(copy: Following, error: unknown): void {
+    if (!(error instanceof DatabaseError)) throw error;
+    if (this.#copies.get(copy.name) === copy) this.#refuse(copy, error.message);
+  }
+
+  /** Null when the next offset is out of range: the copy starts again. */
+  async #fetch(changelog: Changelog): Promise<FetchedRecords | null> {
+    try {
+      return await fetchPiece(this.#cluster, changelog, positionOf(changelog)!);
+    } catch (error) {
+      if (!(error instanceof BrokerError && error.code === ErrorCode.OFFSET_OUT_OF_RANGE)) throw error;
+      if (this.#isFollowed(changelog)) {
+        this.#drop(changelog.copy);
+        this.#add(changelog.copy.name);
+      }
+      return null;
+    }
+  }
+
+  #isFollowed({ copy }: Changelog): boolean {
+    return this.#copies.get(copy.name) === copy;
+  }
+
+  #noteCaughtUp(): void {
+    for (const copy of this.#copies.values()) {
+      if (copy.hasCaughtUp || lagOf(copy) !== 0) continue;
+      copy.hasCaughtUp = true;
+      this.#cluster.options.logger.info("a standby copy has caught up", { task: copy.name });
+    }
+  }
+
+  #isReady(name: string): boolean {
+    const copy = this.#copies.get(name);
+    return copy !== undefined && (lagOf(copy) ?? Infinity) <= ACCEPTABLE_LAG;
+  }
+
+  /** Asks for a rebalance when the copies of moving tasks are up to date and the leader does not know it yet. */
+  #tellReady(): void {
+    const moving = this.#plan.moving.filter((name) => !this.#refused.has(name));
+    const isKnown = moving.every((name) => this.#reported.has(name));
+    if (!isKnown && moving.every((name) => this.#isReady(name))) this.#parts.onReady();
+  }
+
+  /** Drops the last copy when tasks need its memory. */
+  #giveWay(): boolean {
+    const last = [...this.#copies.values()].at(-1);
+    if (this.#isRestoring || last === undefined) return false;
+    this.#refuse(last, "active tasks need its memory");
+    return true;
+  }
+
+  #refuse(copy: Following, reason: string): void {
+    this.#cluster.options.logger.warn("dropped a standby copy", { task: copy.name, reason });
+    this.#refused.add(copy.name);
+    this.#drop(copy);
+  }
+
+  #drop(copy: Following): void {
+    this.#copies.delete(copy.name);
+    copy.local.close();
+  }
+}
+
+/** How many records a copy lacks; null while that is not known. */
+function lagOf({ changelogs, hasLooked }: Following): number | null {
+  let lag = 0;
+  for (const changelog of changelogs) {
+    const position = positionOf(changelog);
+    if (position === undefined || !hasLooked) return null;
+    lag += Math.max(0, changelog.end - position);
+  }
+  return lag;
+}

@@ -1,0 +1,91 @@
+/** Checks that the stores and the positions of an application still belong together, and to this application. */
+
+import { topicConfigValues } from "../../../client/admin/configs.ts";
+import { createTopics } from "../../../client/admin/topics.ts";
+import type { Cluster } from "../../../client/cluster.ts";
+import { CoordinatorClient } from "../../../client/group/coordinator_client.ts";
+import { DEAD, GroupAdmin } from "../../../client/group/group_admin.ts";
+import { fetchOffsets } from "../../../client/group/group_offsets.ts";
+import { EARLIEST, findOffsets, LATEST } from "../../../client/offsets.ts";
+import { ErrorCode } from "../../../protocol/error_codes.ts";
+import type { Changelog } from "../../graph/topology.ts";
+import { fetchPiece } from "./restore.ts";
+
+/** Whether the group has committed any offset. */
+export async function hasPositions(cluster: Cluster, groupId: string): Promise<boolean> {
+  const coordinator = new CoordinatorClient(cluster, groupId);
+  const offsets = await fetchOffsets(cluster, coordinator, groupId, null, { requireStable: false })
+    .finally(() => coordinator.close());
+  return offsets.length > 0;
+}
+
+/** The `unknown` topics that were deleted. Without positions there are none: a first start may not have created them. */
+export async function lostTopics(
+  cluster: Cluster,
+  groupId: string,
+  unknown: readonly string[],
+): Promise<string[]> {
+  if (unknown.length === 0 || !await hasPositions(cluster, groupId)) return [];
+  // The metadata of a broker may be stale, so the controller decides.
+  const trials = unknown.map((name) => ({ name, partitions: 1, replicationFactor: 1, configs: [] }));
+  const results = await createTopics(cluster, trials, { validateOnly: true });
+  return results.filter(({ errorCode }) => errorCode === ErrorCode.NONE).map(({ name }) => name);
+}
+
+/** True when changelogs have state and the group is gone: it was deleted, or its offsets have expired. */
+export async function hasLostGroup(
+  cluster: Cluster,
+  groupId: string,
+  changelogs: readonly string[],
+): Promise<boolean> {
+  if (changelogs.length === 0) return false;
+  const admin = new GroupAdmin(cluster, groupId);
+  const isGone = async () => (await admin.describe()).state === DEAD;
+  if (!await isGone()) return false;
+  for (const topic of changelogs) {
+    // Another instance may have started and written that record in the meantime.
+    if (await hasCommittedRecord(cluster, topic)) return await isGone();
+  }
+  return false;
+}
+
+async function hasCommittedRecord(cluster: Cluster, topic: string): Promise<boolean> {
+  const places = (await cluster.topic(topic)).partitions.map(({ index }) => ({ topic, partition: index }));
+  const starts = await findOffsets(cluster, places, { timestamp: EARLIEST });
+  const ends = await findOffsets(cluster, places, { timestamp: LATEST, isolation: "read_committed" });
+  for (const [index, place] of places.entries()) {
+    for (let offset = starts[index]!; offset < ends[index]!;) {
+      const fetched = await fetchPiece(cluster, place, offset);
+      for (const _ of fetched.records()) return true;
+      if (fetched.isEmpty) break;
+      offset = fetched.nextOffset;
+    }
+  }
+  return false;
+}
+
+/** Warns of changelogs from which retention deletes rows that their stores keep forever. */
+export async function warnOfRetention(cluster: Cluster, changelogs: readonly Changelog[]): Promise<void> {
+  const topics = changelogs.filter(({ retentionMs }) => retentionMs === null).map(({ topic }) => topic);
+  for (const [topic, policy] of await topicConfigValues(cluster, topics, "cleanup.policy")) {
+    if (!policy.includes("delete")) continue;
+    cluster.options.logger.warn(`retention may delete rows of a store from its changelog "${topic}"`, {
+      reason: `it has cleanup.policy=${policy}; expected compact`,
+    });
+  }
+}
+
+/** The start offsets above 0 of changelogs whose stores keep rows forever, by partition. Compaction never moves them. */
+export async function trimmedStarts(
+  cluster: Cluster,
+  changelogs: readonly Changelog[],
+): Promise<Record<string, number>> {
+  const places = changelogs.filter(({ retentionMs }) => retentionMs === null).flatMap(({ topic }) =>
+    cluster.known(topic)?.partitions.map(({ index }) => ({ topic, partition: index })) ?? []
+  );
+  const starts = places.length === 0 ? [] : await findOffsets(cluster, places, { timestamp: EARLIEST });
+  return Object.fromEntries(
+    places.map(({ topic, partition }, at) => [`${topic}-${partition}`, starts[at]!] as const)
+      .filter(([, start]) => start > 0),
+  );
+}

@@ -1,0 +1,152 @@
+/**
+ * Where an instance keeps its stores: `ROOT/APPLICATION/NUMBER/TASK`. Instances on one machine may share the root: each
+ * locks the first number that is free.
+ */
+
+import { messageOf, UsageError } from "../../../core/errors.ts";
+import type { Logger } from "../../../core/logger.ts";
+import { type Database, DatabaseError, type OpenDatabase } from "../../../platform/database.ts";
+import { type DirectoryLock, type Disk, DiskError } from "../../../platform/disk.ts";
+
+/** The most instances of one application that share a root. */
+const MAX_INSTANCES = 1_000;
+/** The directories that an instance makes. No others are removed. */
+const OWN_NAME = /^(\d+_\d+|global)$/;
+
+interface DirectoryParts {
+  readonly disk: Disk;
+  readonly logger: Logger;
+  readonly openDatabase: OpenDatabase;
+}
+
+/** Locks a directory; null when another process has it. */
+function lockOf(disk: Disk, path: string): DirectoryLock | null {
+  disk.makeDirectory(path);
+  try {
+    return disk.lockDirectory(path);
+  } catch (error) {
+    if (error instanceof DiskError && error.code === "locked") return null;
+    throw error;
+  }
+}
+
+/** The id of an application may be "." or "../..". */
+const directoryOf = (root: string, applicationId: string) => `${root}/${applicationId.replace(/^\./, "%2E")}`;
+
+export class StateDirectory {
+  readonly #path: string;
+  readonly #parts: DirectoryParts;
+  readonly #lock: DirectoryLock;
+  /** By name; each resolves when its database is closed. */
+  readonly #inUse = new Map<string, Promise<void>>();
+  /** Since when each directory has not been used, in milliseconds. */
+  readonly #unusedSinceMs = new Map<string, number>();
+
+  /** Throws {@link DiskError} when the root cannot be written. */
+  static take(root: string, applicationId: string, parts: DirectoryParts): StateDirectory {
+    for (let number = 0; number < MAX_INSTANCES; number++) {
+      const path = `${directoryOf(root, applicationId)}/${number}`;
+      const lock = lockOf(parts.disk, path);
+      if (lock !== null) return new StateDirectory(path, lock, parts);
+    }
+    throw new UsageError(`${MAX_INSTANCES} instances of "${applicationId}" already use ${root}`);
+  }
+
+  /** Removes the stores that an application has below a root, except those of running instances. */
+  static clear(root: string, applicationId: string, disk: Disk): void {
+    const path = directoryOf(root, applicationId);
+    for (const { name, isDirectory } of disk.exists(path) ? disk.list(path) : []) {
+      const lock = isDirectory && /^\d+$/.test(name) ? lockOf(disk, `${path}/${name}`) : null;
+      if (lock === null) continue;
+      for (const task of disk.list(`${path}/${name}`)) {
+        if (OWN_NAME.test(task.name)) disk.remove(`${path}/${name}/${task.name}`);
+      }
+      lock.release();
+    }
+  }
+
+  private constructor(path: string, lock: DirectoryLock, parts: DirectoryParts) {
+    this.#path = path;
+    this.#lock = lock;
+    this.#parts = parts;
+  }
+
+  /**
+   * Opens the database of a task, once its last user has closed it. `problemOf` says why its content cannot be used, or
+   * null. A database with a problem or with damage is replaced by an empty one. Closing it never rejects.
+   */
+  async open(name: string, problemOf: (database: Database) => Promise<string | null>): Promise<Database> {
+    const before = this.#inUse.get(name);
+    const { promise: closed, resolve } = Promise.withResolvers<void>();
+    this.#inUse.set(name, closed);
+    this.#unusedSinceMs.delete(name);
+    const release = () => {
+      if (this.#inUse.get(name) === closed) this.#inUse.delete(name);
+      resolve();
+    };
+    await before;
+    try {
+      const database = await this.#openUsable(name, problemOf);
+      return {
+        table: (table) => database.table(table),
+        commit: () => database.commit(),
+        close: () => this.#close(database).finally(release),
+      };
+    } catch (error) {
+      release();
+      throw error;
+    }
+  }
+
+  /** Removes the directories of tasks that have been elsewhere for `delayMs`. */
+  async removeUnused(nowMs: number, delayMs: number): Promise<void> {
+    const { disk } = this.#parts;
+    for (const { name } of disk.exists(this.#path) ? disk.list(this.#path) : []) {
+      if (!OWN_NAME.test(name) || this.#inUse.has(name)) continue;
+      const sinceMs = this.#unusedSinceMs.get(name) ?? nowMs;
+      this.#unusedSinceMs.set(name, sinceMs);
+      if (nowMs - sinceMs < delayMs) continue;
+      const removal = disk.removeAside(`${this.#path}/${name}`);
+      const done = removal.catch(() => {});
+      this.#inUse.set(name, done);
+      await removal.finally(() => this.#inUse.get(name) === done && this.#inUse.delete(name));
+    }
+  }
+
+  /** Resolves when all databases are closed. */
+  async close(): Promise<void> {
+    await Promise.all(this.#inUse.values());
+    this.#lock.release();
+  }
+
+  async #openUsable(
+    name: string,
+    problemOf: (database: Database) => Promise<string | null>,
+  ): Promise<Database> {
+    const { disk, logger, openDatabase } = this.#parts;
+    const path = `${this.#path}/${name}`;
+    let database: Database | null = null;
+    let reason: string | null;
+    try {
+      database = await openDatabase(path);
+      reason = await problemOf(database);
+      if (reason === null) return database;
+    } catch (error) {
+      if (!(error instanceof DatabaseError)) {
+        if (database !== null) await this.#close(database);
+        throw error;
+      }
+      reason = error.message;
+    }
+    if (database !== null) await this.#close(database);
+    if (reason !== "") logger.warn(`restoring the stores of task ${name} from the cluster`, { reason });
+    disk.remove(path);
+    return await openDatabase(path);
+  }
+
+  async #close(database: Database): Promise<void> {
+    await database.close().catch((error) =>
+      this.#parts.logger.warn("failed to save the local stores", { reason: messageOf(error) })
+    );
+  }
+}

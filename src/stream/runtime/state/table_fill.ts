@@ -1,0 +1,80 @@
+/**
+ * Fills the store of a table from its topic, as far as the task has read that. A store needs this when the program
+ * begins to look rows up, and when it comes from a release whose tables had no changelog.
+ */
+
+import type { Cluster } from "../../../client/cluster.ts";
+import { topicConfigValues } from "../../../client/admin/configs.ts";
+import { EARLIEST, findOffsets, LATEST } from "../../../client/offsets.ts";
+import type { Mark } from "../../task/task_parts.ts";
+import type { TaskState } from "../../task/task_state.ts";
+import type { StoreDescription } from "../../graph/topology.ts";
+import type { Input } from "../input.ts";
+import { fetchPiece } from "./restore.ts";
+
+interface FilledTable {
+  readonly name: string;
+  readonly input: Input;
+  /** Not a time, but the offset of the topic up to which the changelog has the rows. */
+  readonly logged: Mark;
+}
+
+export class TableFill {
+  readonly #cluster: Cluster;
+  readonly #state: TaskState;
+  readonly #tables: readonly FilledTable[];
+  #isDone: boolean;
+
+  constructor(
+    cluster: Cluster,
+    state: TaskState,
+    { stores, inputs }: { readonly stores: readonly StoreDescription[]; readonly inputs: readonly Input[] },
+  ) {
+    this.#cluster = cluster;
+    this.#state = state;
+    this.#tables = stores.flatMap(({ name, spec: { source } }) => {
+      const input = inputs.find(({ topic }) => topic === source?.name);
+      return input === undefined ? [] : { name, input, logged: state.marks.of(`${name}.logged`) };
+    });
+    this.#isDone = this.#tables.length === 0;
+  }
+
+  get isDone(): boolean {
+    return this.#isDone;
+  }
+
+  /** Reads the next records that a store lacks. */
+  async step(): Promise<void> {
+    const table = this.#tables.find(({ input, logged }) => Math.max(0, logged.ms) < input.offset);
+    if (table === undefined) return void (this.#isDone = true);
+    const { name, input, logged } = table;
+    const [start] = await findOffsets(this.#cluster, [input], { timestamp: EARLIEST });
+    if (start! > Math.max(0, logged.ms)) await this.#warnOfLoss(table, start!);
+    // A topic that was deleted and created again may end before the position.
+    const [last] = await findOffsets(this.#cluster, [input], {
+      timestamp: LATEST,
+      isolation: "read_committed",
+    });
+    const [from, end] = [Math.max(logged.ms, start!), Math.min(input.offset, last!)];
+    if (from >= end) return void (logged.ms = input.offset);
+    const fetched = await fetchPiece(this.#cluster, input, from);
+    for (const record of fetched.records()) if (record.offset < end) this.#state.takeOver(name, record);
+    logged.ms = Math.min(fetched.nextOffset, end);
+  }
+
+  /** Notes before a commit that the changelogs have all that the task has read. */
+  onFlush(): void {
+    if (this.#isDone) { for (const { input, logged } of this.#tables) logged.ms = input.offset; }
+  }
+
+  async #warnOfLoss({ name, input: { topic, partition } }: FilledTable, start: number): Promise<void> {
+    const policy = (await topicConfigValues(this.#cluster, [topic], "cleanup.policy")).get(topic);
+    if (policy === "compact") return;
+    this.#cluster.options.logger.warn(
+      `store "${name}" is restored from its source topic, and may be missing rows`,
+      {
+        reason: `${topic}-${partition} has time or size retention, and has no records before offset ${start}`,
+      },
+    );
+  }
+}

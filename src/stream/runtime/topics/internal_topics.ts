@@ -1,0 +1,116 @@
+/** Creates the internal topics of an application: repartition topics and changelogs. */
+
+import { topicConfigValues } from "../../../client/admin/configs.ts";
+import { createMissingTopics, type NewTopic } from "../../../client/admin/topics.ts";
+import type { Cluster } from "../../../client/cluster.ts";
+import { UsageError } from "../../../core/errors.ts";
+import { type Changelog, internalTopics, topicsRead, type Topology } from "../../graph/topology.ts";
+import { countPartitions, type PartitionCounts, taskCount } from "./partition_counts.ts";
+
+/** Added to the retention of windows and histories, because clocks differ. */
+const EXTRA_RETENTION_MS = 86_400_000;
+
+/** The default of `max.message.bytes`. */
+const DEFAULT_MESSAGE_BYTES = 1_048_588;
+
+type Configs = NewTopic["configs"];
+
+/** Records are deleted only after they are processed. */
+const repartitionConfigs: Configs = [
+  ["cleanup.policy", "delete"],
+  ["retention.ms", "-1"],
+  ["segment.bytes", "52428800"],
+  ["message.timestamp.type", "CreateTime"],
+];
+
+function changelogConfigs({ retentionMs, historyMs }: Changelog): Configs {
+  const common: Configs = [
+    ["message.timestamp.type", "CreateTime"],
+    ...historyMs === undefined
+      ? []
+      : [["min.compaction.lag.ms", String(historyMs + EXTRA_RETENTION_MS)] as const],
+  ];
+  if (retentionMs === null) return [["cleanup.policy", "compact"], ...common];
+  return [
+    ["cleanup.policy", "compact,delete"],
+    ["retention.ms", String(retentionMs + EXTRA_RETENTION_MS)],
+    ...common,
+  ];
+}
+
+/**
+ * Creates what is missing, and resolves with the number of partitions of all sources. Throws `UsageError` when a source
+ * is missing or a topic that exists does not fit the program. `checkMissing` may refuse before anything is created.
+ */
+export async function prepareTopics(
+  cluster: Cluster,
+  topology: Topology,
+  { checkMissing }: { readonly checkMissing: (topics: readonly string[]) => Promise<void> },
+): Promise<PartitionCounts> {
+  const existing = await countExisting(cluster, topology);
+  const counts = countPartitions(topology, existing);
+  const missing: NewTopic[] = [];
+  const want = (name: string, partitions: number, configs: Configs) => {
+    const found = existing.get(name);
+    if (found === undefined) missing.push({ name, partitions, replicationFactor: -1, configs });
+    else if (found !== partitions) {
+      throw new UsageError(
+        `topic "${name}" has ${found} partitions, but the program needs ${partitions}; "sluice stream ` +
+          `reset ${topology.applicationId}" deletes all state, and all results are written again`,
+      );
+    }
+  };
+  for (const subtopology of topology.subtopologies) {
+    for (const { topic, partitions } of subtopology.repartitions) {
+      want(topic, partitions ?? counts.get(topic)!, repartitionConfigs);
+    }
+    for (const { changelog } of subtopology.stores) {
+      want(changelog.topic, taskCount(subtopology, counts), changelogConfigs(changelog));
+    }
+  }
+  await checkMissing(missing.map(({ name }) => name));
+  await create(cluster, await withSizeOfSources(cluster, topology, missing));
+  return counts;
+}
+
+/** Internal topics must take records as large as the program's other topics do. */
+async function withSizeOfSources(
+  cluster: Cluster,
+  topology: Topology,
+  topics: NewTopic[],
+): Promise<NewTopic[]> {
+  if (topics.length === 0) return topics;
+  const internal = internalTopics(topology);
+  const sinks = topology.subtopologies.flatMap((one) => one.sinks);
+  const others = [...topicsRead(topology), ...sinks].filter((topic) => !internal.has(topic));
+  const sizes = await topicConfigValues(cluster, [...new Set(others)], "max.message.bytes");
+  const largest = Math.max(0, ...[...sizes.values()].map(Number));
+  if (largest <= DEFAULT_MESSAGE_BYTES) return topics;
+  const size = ["max.message.bytes", String(largest)] as const;
+  return topics.map((topic) => ({ ...topic, configs: [...topic.configs, size] }));
+}
+
+async function countExisting(cluster: Cluster, topology: Topology): Promise<PartitionCounts> {
+  const internal = internalTopics(topology);
+  const read = topicsRead(topology);
+  const topics = [...new Set([...read, ...internal])];
+  await cluster.refresh(topics);
+  const counts = new Map<string, number>();
+  for (const topic of topics) {
+    const found = cluster.known(topic);
+    if (found !== undefined) counts.set(topic, found.partitions.length);
+    else if (read.has(topic) && !internal.has(topic)) {
+      // A single request tells whether the topic is missing or the user may not see it.
+      counts.set(topic, (await cluster.topic(topic)).partitions.length);
+    }
+  }
+  return counts;
+}
+
+/** Other instances may create the same at the same time. */
+async function create(cluster: Cluster, topics: readonly NewTopic[]): Promise<void> {
+  if (topics.length === 0) return;
+  await createMissingTopics(cluster, topics);
+  // Brokers learn of new topics a moment later. With automatic creation allowed, the client waits for that.
+  for (const { name } of topics) await cluster.topic(name, { allowAutoCreate: true });
+}

@@ -1,0 +1,61 @@
+/** The number of partitions of an application's topics, which determines the number of its tasks. */
+
+import { assert } from "../../../core/assert.ts";
+import { UsageError } from "../../../core/errors.ts";
+import type { Subtopology, Topology } from "../../graph/topology.ts";
+
+/** The number of partitions by topic. */
+export type PartitionCounts = ReadonlyMap<string, number>;
+
+/** How many tasks a subtopology has: as many as its source with the most partitions. */
+export function taskCount({ sources }: Subtopology, counts: PartitionCounts): number {
+  return Math.max(...sources.map((topic) => counts.get(topic) ?? 0));
+}
+
+/**
+ * The counts of all sources. `existing` has those of the topics that exist; a repartition topic without a count gets
+ * that of the topics it is joined with, or of the sources it is made from. Throws `UsageError` when topics that are
+ * joined differ.
+ */
+export function countPartitions(topology: Topology, existing: PartitionCounts): PartitionCounts {
+  const { subtopologies } = topology;
+  const groups = joinedIn(topology);
+  const counts = new Map(existing);
+  const open = new Map<string, Subtopology>();
+  for (const writer of subtopologies) {
+    for (const { topic, partitions } of writer.repartitions) {
+      if (counts.has(topic)) continue;
+      if (partitions === null) open.set(topic, writer);
+      else counts.set(topic, partitions);
+    }
+  }
+  const countOf = (topic: string) => counts.get(topic) ?? 0;
+  // Each round settles at least the topics whose sources were settled in the round before.
+  for (let round = 0; round <= open.size; round++) {
+    for (const [topic, writer] of open) {
+      const joined = groups.find((group) => group.includes(topic)) ?? [];
+      const fixed = joined.find((other) => !open.has(other));
+      const highest = Math.max(taskCount(writer, counts), ...joined.map(countOf));
+      counts.set(topic, fixed === undefined ? highest : countOf(fixed));
+    }
+  }
+  for (const topic of open.keys()) assert(countOf(topic) > 0, `${topic} is written from a source`);
+  checkJoined(topology, counts);
+  return counts;
+}
+
+/** Throws `UsageError` when joined topics differ. Ignores missing topics, which may come back. */
+export function checkJoined(topology: Topology, counts: PartitionCounts): void {
+  for (const group of joinedIn(topology)) {
+    const known = group.filter((topic) => counts.has(topic));
+    if (new Set(known.map((topic) => counts.get(topic))).size <= 1) continue;
+    const each = known.map((topic) => `"${topic}" has ${counts.get(topic)}`).join(", ");
+    throw new UsageError(
+      `joined topics need the same number of partitions: ${each}; use repartition() on one of them`,
+    );
+  }
+}
+
+function joinedIn({ subtopologies }: Topology): readonly (readonly string[])[] {
+  return subtopologies.flatMap(({ copartitioned }) => copartitioned);
+}

@@ -1,0 +1,83 @@
+/**
+ * Warns when topics that are joined were partitioned by different hashes: equal keys are then in different tasks, and
+ * never meet. Clients differ in their default, and only the records tell which one a producer has used.
+ */
+
+import type { Cluster } from "../../../client/cluster.ts";
+import type { FetchedRecords } from "../../../client/consumer/fetched.ts";
+import { partitionOfKey } from "../../../client/partitioner.ts";
+import { extendCrc32 } from "../../../records/checksums/crc32.ts";
+import type { Topology } from "../../graph/topology.ts";
+
+/** How many keys of each topic are examined, and how many of them in one fetch. */
+const MAX_KEYS = 1_000;
+const KEYS_PER_FETCH = 20;
+
+const MURMUR2 = "murmur2 (Java, KafkaJS, Sluice)";
+
+const fnv1a = (key: Uint8Array) =>
+  key.reduce((hash, byte) => Math.imul(hash ^ byte, 0x01000193), 0x811c9dc5 | 0);
+
+const hashes: Readonly<Record<string, (key: Uint8Array, count: number) => number>> = {
+  [MURMUR2]: partitionOfKey,
+  "CRC32 (librdkafka)": (key, count) => (extendCrc32(0, key, 0, key.length) >>> 0) % count,
+  "FNV-1a (Sarama, kafka-go)": (key, count) => Math.abs(fnv1a(key) % count),
+};
+
+interface Examined {
+  /** The hashes that fit all keys so far. */
+  names: readonly string[];
+  keys: number;
+}
+
+export class Partitioners {
+  readonly #cluster: Cluster;
+  /** The topics that are joined, without those that were warned of. */
+  #groups: readonly (readonly string[])[];
+  readonly #topics = new Map<string, Examined>();
+
+  constructor(cluster: Cluster, { subtopologies }: Topology) {
+    this.#cluster = cluster;
+    this.#groups = subtopologies.flatMap(({ copartitioned }) => copartitioned);
+    for (const topic of this.#groups.flat()) this.#topics.set(topic, { names: Object.keys(hashes), keys: 0 });
+    for (const { topic, hasPartitioner } of subtopologies.flatMap(({ repartitions }) => repartitions)) {
+      if (hasPartitioner) this.#topics.delete(topic);
+      else this.#topics.set(topic, { names: [MURMUR2], keys: MAX_KEYS });
+    }
+  }
+
+  examine(fetched: FetchedRecords): void {
+    const examined = this.#topics.get(fetched.topic);
+    const count = this.#cluster.known(fetched.topic)?.partitions.length;
+    if (examined === undefined || examined.keys >= MAX_KEYS || count === undefined) return;
+    let left = KEYS_PER_FETCH;
+    for (const { key } of fetched.records()) {
+      examined.keys++;
+      if (key !== null && key.length > 0) {
+        examined.names = examined.names.filter((name) => hashes[name]!(key, count) === fetched.partition);
+      }
+      if (--left === 0) break;
+    }
+    this.#groups = this.#groups.filter((group) => !this.#warnsOf(group));
+  }
+
+  #warnsOf(group: readonly string[]): boolean {
+    const known = group.filter((topic) => (this.#topics.get(topic)?.keys ?? 0) > 0);
+    const names = known.map((topic) => this.#topics.get(topic)!.names);
+    const isShared = (name: string) => names.every((ofTopic) => ofTopic.includes(name));
+    // Topics that fit no known hash may have the same unknown one.
+    if (names.flat().length === 0 || names.flat().some(isShared)) return false;
+    const each = known.map((topic, index) => `"${topic}" by ${names[index]![0] ?? "another rule"}`).join(
+      ", ",
+    );
+    this.#cluster.options.logger.warn(
+      "joined topics are partitioned differently, so equal keys are not joined",
+      {
+        reason:
+          `${each}; use the same partitioner in all producers, or repartition() each side, which copies ` +
+          "its records",
+      },
+    );
+    return true;
+  }
+}

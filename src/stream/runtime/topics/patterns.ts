@@ -1,0 +1,34 @@
+/** Finds the topics that the patterns of a program stand for. */
+
+import { listTopics } from "../../../client/admin/topics.ts";
+import type { Cluster } from "../../../client/cluster.ts";
+import { UsageError } from "../../../core/errors.ts";
+import { matches, type Topology } from "../../graph/topology.ts";
+import type { StreamOptions } from "../options.ts";
+
+export const hasPatterns = ({ subtopologies }: Topology) =>
+  subtopologies.some(({ patterns }) => patterns.length > 0);
+
+/** The topology with the topics that match now among its sources. Throws {@link UsageError} when a pattern has none. */
+export async function withMatchingTopics(cluster: Cluster, options: StreamOptions): Promise<Topology> {
+  const { topology, deadLetterTopic, lateTopic } = options;
+  if (!hasPatterns(topology)) return topology;
+  const names = (await listTopics(cluster)).map(({ name }) => name).sort()
+    .filter((name) => name !== deadLetterTopic && name !== lateTopic);
+  const subtopologies = topology.subtopologies.map((subtopology) => {
+    const found = subtopology.patterns.flatMap((pattern) => {
+      const matching = names.filter((name) => matches(topology, pattern, name));
+      if (matching.length === 0) throw new UsageError(`no topic matches ${pattern}`);
+      return matching;
+    });
+    return { ...subtopology, sources: [...new Set([...subtopology.sources, ...found])] };
+  });
+  const sources = subtopologies.flatMap((one) => one.sources);
+  const twice = sources.find((topic, index) => sources.indexOf(topic) !== index);
+  if (twice !== undefined) {
+    throw new UsageError(
+      `topic "${twice}" matches a pattern and is also read by another stream; only one stream may read it`,
+    );
+  }
+  return { ...topology, subtopologies };
+}

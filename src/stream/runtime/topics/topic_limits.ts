@@ -1,0 +1,82 @@
+/** What the topics of a program accept. A broker refuses whole batches, so a task checks each record before. */
+
+import { brokerConfigValue, topicConfigValues } from "../../../client/admin/configs.ts";
+import type { Cluster } from "../../../client/cluster.ts";
+import { recordBytes } from "../../../client/producer/batch.ts";
+import type { ProducerOptions } from "../../../client/producer/options.ts";
+import { UsageError } from "../../../core/errors.ts";
+import type { SinkRecord } from "../../records.ts";
+
+/** Without `max.request.size`, topics decide how large a record may be, up to this. */
+export const MAX_RECORD_BYTES = 104_857_600;
+/** What a batch with one record takes besides what `recordBytes` counts, at most. */
+const BATCH_BYTES = 61;
+/** The same besides the key and the value of a row. */
+const ROW_BYTES = 128;
+const DEFAULT_DELETE_RETENTION_MS = 86_400_000;
+
+const CONFIGS = ["max.message.bytes", "cleanup.policy", "delete.retention.ms"] as const;
+
+type Values = ReadonlyMap<string, string>;
+
+export class TopicLimits {
+  readonly #maxRequestBytes: number;
+  /** A topic's limit is for compressed batches. */
+  readonly #isCompressed: boolean;
+  #messageBytes = new Map<string, number>();
+  #compacted = new Set<string>();
+  #deleteRetentions: Values = new Map();
+
+  constructor({ maxRequestBytes = MAX_RECORD_BYTES, compression = "none" }: Partial<ProducerOptions> = {}) {
+    this.#maxRequestBytes = maxRequestBytes;
+    this.#isCompressed = compression !== "none";
+  }
+
+  /** Reads the configs of topics. Those that the user may not describe have no known limits. */
+  async read(cluster: Cluster, topics: readonly string[]): Promise<void> {
+    const [sizes, policies, retentions] = await Promise.all(
+      CONFIGS.map((config) => topicConfigValues(cluster, topics, config)),
+    );
+    this.#messageBytes = new Map([...sizes!].map(([topic, bytes]) => [topic, Number(bytes)]));
+    // Brokers create a missing topic with their own default.
+    const missing = topics.filter((topic) => cluster.known(topic) === undefined);
+    const [brokerId] = missing.length === 0 ? [] : cluster.brokers.keys();
+    const usual = brokerId === undefined
+      ? null
+      : await brokerConfigValue(cluster, brokerId, "message.max.bytes").catch(() => null);
+    if (usual !== null) { for (const topic of missing) this.#messageBytes.set(topic, Number(usual)); }
+    this.#compacted = new Set(
+      [...policies!].flatMap(([topic, policy]) => /compact/.test(policy) ? topic : []),
+    );
+    this.#deleteRetentions = retentions!;
+  }
+
+  maxRowBytes(topic: string): number {
+    return Math.min(this.#maxRequestBytes, this.#maxBatchBytes(topic)) - ROW_BYTES;
+  }
+
+  tombstonesKeptMs(topic: string): number {
+    return Number(this.#deleteRetentions.get(topic) ?? DEFAULT_DELETE_RETENTION_MS);
+  }
+
+  fits(topic: string, record: SinkRecord): boolean {
+    return recordBytes(record) <= Math.min(this.#maxRequestBytes, this.#maxBatchBytes(topic) - BATCH_BYTES);
+  }
+
+  /** Throws when the topic would refuse the record. */
+  check(topic: string, record: SinkRecord): void {
+    if (record.key === null && this.#compacted.has(topic)) {
+      throw new UsageError(`a record without a key cannot be written to the compacted topic "${topic}"`);
+    }
+    if (this.fits(topic, record)) return;
+    const bytes = recordBytes(record);
+    const limit = bytes > this.#maxRequestBytes
+      ? `max.request.size is ${this.#maxRequestBytes}`
+      : `its max.message.bytes is ${this.#maxBatchBytes(topic)}`;
+    throw new UsageError(`a record of about ${bytes} bytes is too large for topic "${topic}": ${limit}`);
+  }
+
+  #maxBatchBytes(topic: string): number {
+    return this.#isCompressed ? Infinity : this.#messageBytes.get(topic) ?? Infinity;
+  }
+}

@@ -1,0 +1,111 @@
+/** Keys and values that are written with a schema of the registry: Avro, JSON Schema or Protobuf. */
+
+import { decodeUtf8 } from "../../core/bytes/bytes.ts";
+import { messageOf, UsageError } from "../../core/errors.ts";
+import { decodeValue } from "../../schemas/json_output.ts";
+import type { Schema } from "../../schemas/schema.ts";
+import {
+  type Encode,
+  encoderOf,
+  type RecordPart,
+  schemaDataOf,
+  type SchemaName,
+} from "../../schemas/wire_format.ts";
+import { TaskError } from "../task/task_error.ts";
+import { type AnySerde, jsonSerde, type SchemaChoice } from "./serde.ts";
+import { exactValueOf, jsonOf } from "./values.ts";
+
+/** The registry does not answer now. The instance goes on from its last commit after a while. */
+export class RegistryOutage extends TaskError {
+  override readonly name = "RegistryOutage";
+}
+
+/** Where a program finds schemas. Its methods reject with {@link RegistryOutage} where a later try may succeed. */
+export interface SchemaRegistry {
+  /** The schema that a record of a topic names; null when it is unknown. */
+  find(name: SchemaName, topic: string): Promise<{ readonly parsed: Schema } | null>;
+  /** The newest version of a subject; null where there is none. */
+  newest(subject: string): Promise<{ readonly id: number; readonly parsed: Schema } | null>;
+}
+
+/** The registry of a program, set by its host. While it is null, serdes with a schema write and read JSON. */
+export interface ProgramSchemas {
+  registry: SchemaRegistry | null;
+}
+
+interface Place {
+  readonly schemas: ProgramSchemas;
+  readonly part: RecordPart;
+  /** Null for a sink whose records name their topics. */
+  readonly topic: string | null;
+}
+
+/** A serde for the keys or values of a topic: the same one, unless it needs schemas. */
+export function serdeAt(place: Place, serde: AnySerde): AnySerde {
+  return serde.schema === undefined ? serde : schemaSerde(place, serde.schema);
+}
+
+/** A refusal of the registry, or a schema that cannot be used, would fail all records alike. */
+function blameRegistry(error: unknown): never {
+  throw error instanceof TaskError ? error : new TaskError(`schema registry: ${messageOf(error)}`);
+}
+
+function schemaSerde({ schemas, part, topic }: Place, choice: SchemaChoice): AnySerde {
+  const readers = new Map<SchemaName, Schema>();
+  const writers = new Map<string, Encode>();
+  const subjectFor = (other: string) => choice.subject ?? `${topic ?? other}-${part}`;
+
+  async function loadReader(registry: SchemaRegistry, name: SchemaName, from: string): Promise<void> {
+    const found = await registry.find(name, from).catch(blameRegistry);
+    if (found === null) {
+      throw new UsageError(`the registry has no schema ${name}, which the ${part} refers to`);
+    }
+    readers.set(name, found.parsed);
+  }
+  async function loadWriter(registry: SchemaRegistry, subject: string): Promise<void> {
+    const newest = await registry.newest(subject).catch(blameRegistry);
+    if (newest === null) {
+      // A record that names its topic may have named a wrong one.
+      throw new ((choice.subject ?? topic) === null ? UsageError : TaskError)(
+        `"${subject}" has no schema to write with; register one with "sluice schema register ${subject} ` +
+          'FILE"',
+      );
+    }
+    try {
+      writers.set(subject, encoderOf(newest.id, newest.parsed, choice.message));
+    } catch (error) {
+      blameRegistry(error);
+    }
+  }
+
+  return {
+    inner: jsonSerde,
+    beforeReading(bytes, from, headers) {
+      const { registry } = schemas;
+      const name = registry === null ? undefined : schemaDataOf(part, bytes, headers)?.schema;
+      return name === undefined || readers.has(name) ? null : loadReader(registry!, name, from);
+    },
+    deserialize(bytes, _, headers = []) {
+      if (schemas.registry === null) return exactValueOf(decodeUtf8(bytes, 0, bytes.length));
+      const found = schemaDataOf(part, bytes, headers);
+      if (found === null) throw new UsageError(`the ${part} has no schema id`);
+      return decodeValue(readers.get(found.schema)!, found.data);
+    },
+    beforeWriting(to) {
+      const { registry } = schemas;
+      const subject = subjectFor(to);
+      return registry === null || writers.has(subject) ? null : loadWriter(registry, subject);
+    },
+    serialize(value, to) {
+      if (schemas.registry === null) return jsonSerde.serialize(value, to);
+      const json = jsonOf(value);
+      try {
+        return writers.get(subjectFor(to))!(json);
+      } catch (error) {
+        throw new UsageError(
+          `the ${part} does not match the schema of "${subjectFor(to)}": ${messageOf(error)}`,
+        );
+      }
+    },
+  };
+}

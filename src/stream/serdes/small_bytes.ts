@@ -1,0 +1,71 @@
+/**
+ * Arrays for keys and values. A buffer for each would take much longer to allocate than to fill, so small arrays are
+ * views of a larger buffer. No part of it is used twice, so callers may keep them.
+ */
+
+import { decodeUtf8, encodeUtf8 } from "../../core/bytes/bytes.ts";
+
+const SHARED_BYTES = 64 * 1024;
+const LARGEST_BYTES = 1024;
+
+let shared = new Uint8Array(0);
+let usedBytes = 0;
+
+/** Makes room for `length` bytes, all of them 0. */
+export function roomFor(length: number): Uint8Array<ArrayBuffer> {
+  if (length > LARGEST_BYTES) return new Uint8Array(length);
+  if (usedBytes + length > shared.length) {
+    shared = new Uint8Array(SHARED_BYTES);
+    usedBytes = 0;
+  }
+  usedBytes += length;
+  return shared.subarray(usedBytes - length, usedBytes);
+}
+
+/** The UTF-8 bytes of `text`. */
+export function bytesOfText(text: string): Uint8Array<ArrayBuffer> {
+  if (text.length > LARGEST_BYTES) return encodeUtf8(text);
+  const bytes = roomFor(text.length);
+  for (let index = 0; index < text.length; index++) {
+    const code = text.charCodeAt(index);
+    if (code > 127) return encodeUtf8(text);
+    bytes[index] = code;
+  }
+  return bytes;
+}
+
+const QUOTE = 0x22;
+const BACKSLASH = 0x5c;
+
+/** The JSON of a text that is short, ASCII, and has nothing to escape; null for others. */
+export function bytesInQuotes(text: string): Uint8Array<ArrayBuffer> | null {
+  if (text.length + 2 > LARGEST_BYTES) return null;
+  const bytes = roomFor(text.length + 2);
+  bytes[0] = bytes[text.length + 1] = QUOTE;
+  for (let index = 0; index < text.length; index++) {
+    const code = text.charCodeAt(index);
+    if (code < 32 || code > 126 || code === QUOTE || code === BACKSLASH) return null;
+    bytes[index + 1] = code;
+  }
+  return bytes;
+}
+
+/** Whether bytes are the JSON of a text in which nothing is escaped. */
+export function isTextInQuotes(bytes: Uint8Array): boolean {
+  const last = bytes.length - 1;
+  if (last < 1 || bytes[0] !== QUOTE || bytes[last] !== QUOTE) return false;
+  for (let index = 1; index < last; index++) {
+    const byte = bytes[index]!;
+    if (byte < 32 || byte === QUOTE || byte === BACKSLASH) return false;
+  }
+  return true;
+}
+
+const decoder = new TextDecoder("utf-8", { ignoreBOM: true });
+/** Shorter text is made faster without the decoder. */
+const DECODED_BYTES = 12;
+
+/** As `decodeUtf8`, which is made for names that repeat, for keys and values, which do not. */
+export function textOfBytes(bytes: Uint8Array): string {
+  return bytes.length < DECODED_BYTES ? decodeUtf8(bytes, 0, bytes.length) : decoder.decode(bytes);
+}

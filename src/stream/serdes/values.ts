@@ -1,0 +1,164 @@
+/**
+ * Values as text. JSON has no form for dates, sets, maps, bytes, big integers and numbers that are not finite: stores
+ * and internal topics write them with their types, and sinks as their nearest JSON. Other objects are refused.
+ */
+
+import { Buffer } from "node:buffer";
+import { UsageError } from "../../core/errors.ts";
+import {
+  isFields as isJsonObject,
+  parseExact,
+  plainNumber,
+  WrittenNumber,
+} from "../../core/text/exact_json.ts";
+import { refusePromise } from "../promises.ts";
+
+/** Begins the text of a value with types. No JSON begins so. */
+const TYPED = "~";
+const MAX_DEPTH = 1_000;
+
+type Fields = Record<string, unknown>;
+
+/** The name of a built-in type, also for objects of another realm, as Jest makes them. */
+export const typeOf = (value: unknown): string => Object.prototype.toString.call(value).slice(8, -1);
+
+/** Whether an object is nothing but its fields: a literal, or of a class without methods. */
+function isFields(value: object): value is Fields {
+  for (let of = Object.getPrototypeOf(value); of !== null && of !== Object.prototype;) {
+    const parent = Object.getPrototypeOf(of);
+    if (parent !== null && Reflect.ownKeys(of).length > 1) return false;
+    of = parent;
+  }
+  return true;
+}
+
+/** Whether JSON gives a value back as it is. A field that is undefined counts as a missing one. */
+export function isJson(value: unknown, depth = 0): boolean {
+  if (typeof value === "string" || typeof value === "boolean" || value === null) return true;
+  if (typeof value === "number") return Number.isFinite(value);
+  if (typeof value !== "object") return false;
+  if (depth > MAX_DEPTH) {
+    throw new UsageError(`a key or value contains itself, or is more than ${MAX_DEPTH} levels deep`);
+  }
+  if (Array.isArray(value)) {
+    for (let index = 0; index < value.length; index++) if (!isJson(value[index], depth + 1)) return false;
+    return true;
+  }
+  if (!isFields(value)) return false;
+  for (const name in value) {
+    const field = value[name];
+    if (field !== undefined && !isJson(field, depth + 1)) return false;
+  }
+  return true;
+}
+
+const base64Of = (bytes: object) => Buffer.from(bytes as Uint8Array).toString("base64");
+
+const mapFields = (fields: object, map: (field: unknown) => unknown): Fields =>
+  Object.fromEntries(Object.entries(fields).map(([name, field]) => [name, map(field)]));
+
+/** The value as JSON in which each array begins with the name of a type. */
+function typed(value: unknown, depth: number): unknown {
+  if (value === undefined) return ["undefined"];
+  if (typeof value === "bigint") return ["bigint", String(value)];
+  if (typeof value === "number") return Number.isFinite(value) ? value : ["number", String(value)];
+  if (typeof value === "string" || typeof value === "boolean" || value === null) return value;
+  if (typeof value !== "object") throw new UsageError(`a ${typeof value} cannot be stored`);
+  // Throws where the value is too deep.
+  if (depth > MAX_DEPTH) isJson(value, depth);
+  refusePromise(value, "a key or value");
+  const inner = (one: unknown) => typed(one, depth + 1);
+  const type = typeOf(value);
+  if (type === "Date") return [type, String((value as Date).getTime())];
+  if (type === "Uint8Array") return [type, base64Of(value)];
+  if (["Array", "Set", "Map"].includes(type)) return [type, Array.from(value as Iterable<unknown>, inner)];
+  if (isFields(value)) return mapFields(value, inner);
+  throw new UsageError(
+    `an object of class ${value.constructor?.name} cannot be stored, because it would come back without its methods; ` +
+      "expected plain objects, arrays, Date, Set, Map, Uint8Array and bigint, or a serde in the option value",
+  );
+}
+
+function untyped(json: unknown): unknown {
+  if (typeof json !== "object" || json === null) return json;
+  if (!Array.isArray(json)) return mapFields(json, untyped);
+  const [type, content] = json;
+  if (type === "undefined") return undefined;
+  if (type === "bigint") return BigInt(content);
+  if (type === "number") return Number(content);
+  if (type === "Date") return new Date(Number(content));
+  if (type === "Uint8Array") return new Uint8Array(Buffer.from(content, "base64"));
+  const elements = content.map(untyped);
+  return type === "Set" ? new Set(elements) : type === "Map" ? new Map(elements) : elements;
+}
+
+/** The text from which {@link valueOfStored} makes an equal value: JSON, where that is enough. */
+export function storedText(value: unknown): string {
+  return isJson(value) ? JSON.stringify(value) : TYPED + JSON.stringify(typed(value, 0));
+}
+
+export function valueOfStored(text: string): unknown {
+  return text.startsWith(TYPED) ? untyped(JSON.parse(text.slice(TYPED.length))) : JSON.parse(text);
+}
+
+/** Parses JSON. An integer that no number can hold is a bigint. */
+export function exactValueOf(text: string): unknown {
+  if (!/\d{16}/.test(text)) return JSON.parse(text);
+  const exact = (value: unknown): unknown => {
+    if (Array.isArray(value)) return value.map(exact);
+    if (isJsonObject(value)) {
+      return Object.fromEntries(Object.entries(value).map(([name, one]) => [name, exact(one)]));
+    }
+    const digits = value instanceof WrittenNumber
+      ? value.text
+      : typeof value === "number"
+      ? String(value)
+      : "";
+    return /^-?\d{16,}$/.test(digits) && !Number.isSafeInteger(Number(digits))
+      ? BigInt(digits)
+      : plainNumber(value);
+  };
+  return exact(parseExact(text));
+}
+
+/** Undefined for what JSON leaves out of objects. */
+function nearestJson(value: unknown, depth: number): string | undefined {
+  if (typeof value === "bigint") return String(value);
+  if (typeof value === "number" && !Number.isFinite(value)) {
+    throw new UsageError(`${value} cannot be represented in JSON`);
+  }
+  if (typeof value !== "object" || value === null) return JSON.stringify(value);
+  if (depth > MAX_DEPTH) isJson(value, depth);
+  refusePromise(value, "a key or value");
+  const inner = (one: unknown) => nearestJson(one, depth + 1);
+  const type = typeOf(value);
+  if (typeof (value as Fields)["toJSON"] === "function") return JSON.stringify(value);
+  if (type === "Uint8Array") return `"${base64Of(value)}"`;
+  if (type === "Array" || type === "Set") {
+    return `[${Array.from(value as Iterable<unknown>, (one) => inner(one) ?? "null").join()}]`;
+  }
+  const entries = type === "Map" ? [...value as Map<unknown, unknown>] : Object.entries(value);
+  // Only a list of pairs can have keys that are objects.
+  if (entries.some(([name]) => typeof name === "object")) return inner(entries);
+  const fields = entries.flatMap(([name, field]) => {
+    const text = inner(field);
+    return text === undefined ? [] : `${JSON.stringify(String(name))}:${text}`;
+  });
+  return `{${fields.join()}}`;
+}
+
+/** The JSON for a sink: a set is an array, a map an object, and bytes are Base64. Throws for what JSON cannot hold. */
+export function jsonOf(value: unknown): string {
+  const text = isJson(value) ? JSON.stringify(value) : nearestJson(value, 0);
+  if (text === undefined) throw new UsageError(`a ${typeof value} cannot be represented in JSON`);
+  if (text === "null") throw new UsageError(`${value} cannot be represented in JSON`);
+  return text;
+}
+
+/** An equal key with its properties in the order of their names, so that equal keys have equal bytes. */
+export function sortedKey(key: unknown): unknown {
+  if (typeof key !== "object" || key === null) return key;
+  if (Array.isArray(key)) return key.map(sortedKey);
+  if (Object.getPrototypeOf(Object.getPrototypeOf(key) ?? Object.prototype) !== null) return key;
+  return Object.fromEntries(Object.keys(key).sort().map((name) => [name, sortedKey((key as Fields)[name])]));
+}

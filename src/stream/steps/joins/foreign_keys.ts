@@ -1,0 +1,100 @@
+/**
+ * Joins the rows of a table with rows of another one that they name (KIP-213). Each row on the left subscribes to the row
+ * that it names, and is answered now and whenever that one changes. The hash of its value tells whether an answer is
+ * outdated: what the row names may have changed meanwhile.
+ */
+
+import { changeStep, type View } from "../../dsl/parts.ts";
+import { murmur3 } from "../../serdes/murmur3.ts";
+import type { MakeStep } from "../../graph/node.ts";
+import { settled } from "../../promises.ts";
+import type { AnySerde } from "../../serdes/serde.ts";
+import type { StoreSpec } from "../../stores/store.ts";
+import type { Answer, Subscription } from "../../stores/subscription_serdes.ts";
+import type { SubscriptionStore } from "../../stores/subscription_store.ts";
+import { isSameKey } from "../aggregates.ts";
+import type { Joiner } from "./stream_joins.ts";
+import { madeBefore, passMade } from "../tables.ts";
+
+export interface ForeignKeyJoin {
+  readonly foreignKeyOf: (value: unknown, key: unknown) => unknown;
+  readonly join: Joiner;
+  /** Whether rows that name no row go on, too. */
+  readonly isLeft: boolean;
+}
+
+interface SubscribingSerdes {
+  readonly foreignKeySerde: AnySerde;
+  readonly valueSerde: AnySerde;
+}
+
+type SubscriptionStoreSpec = StoreSpec<SubscriptionStore>;
+
+const hashOf = (value: unknown, serde: AnySerde) => value === null ? "" : murmur3(serde.serialize(value, ""));
+
+/** Makes subscriptions, whose key is the foreign key, of the changes on the left. */
+export const subscribing =
+  ({ foreignKeyOf, isLeft }: ForeignKeyJoin, { foreignKeySerde, valueSerde }: SubscribingSerdes): MakeStep =>
+  (task, next) => {
+    const each = task.guarded(next);
+    const named = (value: unknown, key: unknown) => value === null ? null : foreignKeyOf(value, key) ?? null;
+    return changeStep((key, change, timestamp, headers) => {
+      if (change.isLate || (change.next === null && change.previous === null)) return;
+      const subscriber = { key, partition: task.partition, hash: hashOf(change.next, valueSerde) };
+      const send = (foreignKey: unknown, how: Pick<Subscription, "isMade" | "needsAnswer">) =>
+        each(foreignKey, { ...subscriber, ...how }, timestamp, headers);
+      const previous = madeBefore(() => named(change.previous, key));
+      passMade(() => named(change.next, key), (now) => {
+        const isGone = previous !== null && (now === null || !isSameKey(previous, now, foreignKeySerde));
+        const isMade = now !== null || isLeft;
+        if (isGone) send(previous, { isMade: false, needsAnswer: !isMade });
+        if (isMade) send(now, { isMade, needsAnswer: isGone || isLeft });
+      });
+    });
+  };
+
+/** Keeps subscriptions, and answers them with the row that they name. */
+export const answeringSubscriptions =
+  (store: SubscriptionStoreSpec, view: View): MakeStep => (task, next) => {
+    const subscriptions = task.store(store);
+    const look = view.open(task);
+    return (foreignKey, value, timestamp, headers) => {
+      const { key, partition, hash, isMade, needsAnswer } = value as Subscription;
+      const subscriber = { partition, hash };
+      if (foreignKey !== null) subscriptions.put(foreignKey, key, isMade ? subscriber : null, timestamp);
+      const row = foreignKey === null ? null : look(foreignKey);
+      if (!needsAnswer && (row === null || !isMade)) return;
+      const answer: Answer = { ...subscriber, value: row !== null && isMade ? row.value : null };
+      next(key, answer, Math.max(timestamp, row?.timestamp ?? -1), headers);
+    };
+  };
+
+/** Answers all subscriptions to a row on the right when it changes. */
+export const answeringChanges = (store: SubscriptionStoreSpec): MakeStep => (task, next) => {
+  const subscriptions = task.store(store);
+  const each = task.guarded(next);
+  return changeStep((foreignKey, change, timestamp, headers) => {
+    if (foreignKey === null || change.isLate) return;
+    for (const [key, subscriber] of subscriptions.of(foreignKey)) {
+      each(key, { ...subscriber, value: change.next }, timestamp, headers);
+    }
+  });
+};
+
+/** Joins answers with the row that they are for, unless they are outdated. */
+export const joiningAnswers =
+  (view: View, { join, isLeft }: ForeignKeyJoin, valueSerde: AnySerde): MakeStep => (task, next) => {
+    const look = view.open(task);
+    return (key, answer, timestamp, headers) => {
+      const { hash, value } = answer as Answer;
+      const row = look(key);
+      if (hashOf(row === null ? null : row.value, valueSerde) !== hash) return;
+      passMade(
+        () =>
+          row === null || (value === null && !isLeft)
+            ? null
+            : settled(join(row.value, value, key), "join") ?? null,
+        (made) => next(key, made, timestamp, headers),
+      );
+    };
+  };

@@ -1,0 +1,101 @@
+/** Joins with tables: for each record or change, the row of the same key. */
+
+import { changeStep, type View } from "../../dsl/parts.ts";
+import type { MakeStep } from "../../graph/node.ts";
+import { NULL_KEY } from "../../task/record_problems.ts";
+import { settled } from "../../promises.ts";
+import type { Timed } from "../../stores/rows/cell.ts";
+import type { Joiner } from "./stream_joins.ts";
+import { madeBefore, passMade, type TableState } from "../tables.ts";
+
+export interface StreamTableJoin {
+  readonly join: Joiner;
+  /** Whether records without a row go on, too. */
+  readonly isLeft: boolean;
+  /** Which row belongs to a record. */
+  readonly keyOf: (value: unknown, key: unknown) => unknown;
+}
+
+export const joiningRows =
+  (view: View, { join, isLeft, keyOf }: StreamTableJoin): MakeStep => (task, next) => {
+    const look = view.open(task);
+    return (key, value, timestamp, headers) => {
+      if (value === null) return;
+      const rowKey = keyOf(value, key) ?? null;
+      const row = rowKey === null ? null : look(rowKey, timestamp);
+      if (row !== null) next(key, settled(join(value, row.value, key), "join") ?? null, timestamp, headers);
+      else if (isLeft) next(key, settled(join(value, null, key), "leftJoin") ?? null, timestamp, headers);
+      else if (key === null && rowKey === null) task.warn(NULL_KEY);
+    };
+  };
+
+export interface TableJoin {
+  readonly join: Joiner;
+  /** Which tables may lack a row. */
+  readonly mayLack: "none" | "right" | "both";
+}
+
+/** The joined row of a key; null when there is none. */
+function joinedRow(
+  { join, mayLack }: TableJoin,
+  key: unknown,
+  left: Timed<unknown> | null,
+  right: Timed<unknown> | null,
+) {
+  if (left === null && (right === null || mayLack !== "both")) return null;
+  if (right === null && mayLack === "none") return null;
+  const value = settled(join(left?.value ?? null, right?.value ?? null, key), "join") ?? null;
+  return value === null
+    ? null
+    : { value, timestamp: Math.max(left?.timestamp ?? -1, right?.timestamp ?? -1) };
+}
+
+export const joinedView = (left: View, right: View, options: TableJoin): View => ({
+  stores: [...left.stores, ...right.stores],
+  open: (task) => {
+    const [ofLeft, ofRight] = [left.open(task), right.open(task)];
+    return (key) => joinedRow(options, key, ofLeft(key), ofRight(key));
+  },
+});
+
+export interface TableJoinSide {
+  readonly isLeft: boolean;
+  readonly other: View;
+}
+
+/** Joins each change of one table with the row of the other. */
+export const joiningTables =
+  (state: TableState, options: TableJoin, { isLeft, other }: TableJoinSide): MakeStep =>
+  (
+    task,
+    next,
+  ) => {
+    const look = other.open(task);
+    const needsOther = options.mayLack === "none" || (options.mayLack === "right" && !isLeft);
+    return changeStep((key, change, timestamp, headers) => {
+      if (key === null || change.isLate) return;
+      const partner = look(key);
+      if (partner === null && (needsOther || (change.next === null && change.previous === null))) return;
+      const valueOf = (value: unknown) => {
+        const own = value === null ? null : { value, timestamp };
+        return (isLeft ? joinedRow(options, key, own, partner) : joinedRow(options, key, partner, own))
+          ?.value ?? null;
+      };
+      const previous = state.sendsPrevious ? madeBefore(() => valueOf(change.previous)) : null;
+      const latest = Math.max(timestamp, partner?.timestamp ?? -1);
+      passMade(
+        () => valueOf(change.next),
+        (value) => next(key, { next: value, previous }, latest, headers),
+      );
+    });
+  };
+
+/** Stores the joined rows. */
+export const merging = (state: TableState): MakeStep => (task, next) => {
+  if (state.store === null) return next;
+  const rows = task.store(state.store);
+  return changeStep((key, change, timestamp, headers) => {
+    rows.put(key, change.next, timestamp);
+    next(key, change, timestamp, headers);
+  });
+};

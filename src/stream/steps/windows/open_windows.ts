@@ -1,0 +1,64 @@
+/** The parts that all windowed aggregates share: rows, stream time, and results when windows close. */
+
+import type { Windowed } from "../../dsl/groups/windows.ts";
+import type { Step } from "../../graph/node.ts";
+import type { OperatorTime } from "../../task/operator_time.ts";
+import type { Header } from "../../records.ts";
+import type { StoreSpec } from "../../stores/store.ts";
+import type { TimeRow, TimeStore } from "../../stores/time_store.ts";
+import type { TaskParts } from "../../task/task_parts.ts";
+
+export interface WindowState {
+  readonly store: StoreSpec<TimeStore<unknown, unknown>>;
+  readonly sendsPrevious: boolean;
+  /** Names the stream, when several share the windows: each has a stream time, by which its records are late. */
+  readonly member?: number;
+}
+
+interface WindowForm {
+  /** How much later than its row's time the last record of a window may be. */
+  readonly spanMs: number;
+  readonly windowOf: (key: unknown, row: TimeRow<unknown>) => Windowed<unknown>;
+  /** Whether a result has the time of the window's end, as sessions do, and not that of its last record. */
+  readonly isTimedByEnd: boolean;
+}
+
+interface OpenWindows {
+  readonly rows: TimeStore<unknown, unknown>;
+  readonly observed: OperatorTime;
+  /** Reports the current record as late. */
+  readonly late: () => void;
+  /** Passes a result on. A failure of a later step does not stop the next results. */
+  readonly each: Step;
+  /** Passes on the last value of all windows whose last moment is before a time. */
+  readonly close: (beforeMs: number, headers: readonly Header[]) => void;
+}
+
+/** Opens the windows of a task. The names of its marks are stored with its offsets. */
+export function openWindows(
+  task: TaskParts,
+  { store, member = 0 }: WindowState,
+  { spanMs, windowOf, isTimedByEnd, next }: WindowForm & { readonly next: Step },
+): OpenWindows {
+  const rows = task.store(store);
+  const each = task.guarded(next);
+  const suffix = member === 0 ? "" : member;
+  const observed = task.time(`${store.name}.time${suffix}`);
+  const closed = task.mark(`${store.name}.closed${suffix}`);
+  return {
+    rows,
+    observed,
+    each,
+    late: () => task.late(store.name, observed.ms),
+    close(beforeMs, headers) {
+      const last = beforeMs - 1 - spanMs;
+      if (beforeMs <= closed.ms || last < 0) return;
+      const first = closed.ms < 0 ? 0 : Math.max(0, closed.ms - spanMs);
+      closed.ms = beforeMs;
+      for (const [key, row] of rows.between(first, last)) {
+        const timestamp = isTimedByEnd ? row.time : row.timestamp;
+        each(windowOf(key, row), { next: row.value, previous: null }, timestamp, headers);
+      }
+    },
+  };
+}

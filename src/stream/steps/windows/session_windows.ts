@@ -1,0 +1,62 @@
+/** Aggregates over sessions: a record begins one, makes one longer, or joins those around it. */
+
+import type { SessionWindows } from "../../dsl/groups/windows.ts";
+import type { MakeStep } from "../../graph/node.ts";
+import { NULL_KEY } from "../../task/record_problems.ts";
+import type { TimeRow } from "../../stores/time_store.ts";
+import { adderOf, type Aggregation, checkedAggregate } from "../aggregates.ts";
+import { openWindows, type WindowState } from "./open_windows.ts";
+
+export interface SessionAggregation extends Aggregation {
+  /** Makes one aggregate of those of two sessions. */
+  // deno-lint-ignore no-explicit-any -- The type is that of the aggregate.
+  readonly merge: (one: any, other: any, key: any) => unknown;
+}
+
+export const aggregatingSessions = (
+  state: WindowState,
+  { gapMs, graceMs, onClose }: SessionWindows,
+  aggregation: SessionAggregation,
+): MakeStep =>
+(task, next) => {
+  const { rows, observed, each, close, late } = openWindows(task, state, {
+    spanMs: 0,
+    windowOf: (key, { time, second }) => ({ key, start: second, end: time }),
+    isTimedByEnd: true,
+    next,
+  });
+  const added = adderOf(task, aggregation);
+  if (onClose) observed.onAdvance = () => close(observed.ms - graceMs - gapMs, []);
+  return (key, value, timestamp, headers) => {
+    if (key === null) return task.warn(NULL_KEY);
+    observed.see(timestamp);
+    const closedMs = observed.ms - graceMs - gapMs;
+    if (onClose) close(closedMs, headers);
+    let [start, end] = [timestamp, timestamp];
+    let aggregate: unknown = aggregation.initial?.() ?? null;
+    const merged: TimeRow<unknown>[] = [];
+    for (const session of rows.scan(key, timestamp - gapMs, Infinity)) {
+      // Sessions do not overlap, so all others begin later still.
+      if (session.second > timestamp + gapMs) break;
+      merged.push(session);
+      aggregate = aggregate === null
+        ? session.value
+        : checkedAggregate(task, aggregation.merge(aggregate, session.value, key));
+      start = Math.min(start, session.second);
+      end = Math.max(end, session.time);
+    }
+    if (end >= closedMs) {
+      // A record in the only session that it meets, and that has its moment already, changes no window.
+      for (const session of start === end ? [] : merged) {
+        rows.put(key, { time: session.time, second: session.second, value: null, timestamp });
+        if (onClose) continue;
+        const change = { next: null, previous: state.sendsPrevious ? session.value : null };
+        each({ key, start: session.second, end: session.time }, change, session.time, headers);
+      }
+      aggregate = added(aggregate, value, key);
+      const previous = state.sendsPrevious ? rows.get(key, end, start)?.value ?? null : null;
+      rows.put(key, { time: end, second: start, value: aggregate, timestamp });
+      if (!onClose) each({ key, start, end }, { next: aggregate, previous }, end, headers);
+    } else late();
+  };
+};

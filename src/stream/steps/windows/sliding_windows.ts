@@ -1,0 +1,122 @@
+/**
+ * Aggregates over sliding windows. There is a window for each set of records that fit into the difference: one ends with
+ * each record (its left window), and one begins right after it (its right window) if others follow in time. Both ends
+ * belong to a window. Windows cannot begin before 0, so records before the first difference share the window from 0.
+ */
+
+import type { SlidingWindows } from "../../dsl/groups/windows.ts";
+import type { MakeStep } from "../../graph/node.ts";
+import { NULL_KEY } from "../../task/record_problems.ts";
+import type { Header } from "../../records.ts";
+import type { Timed } from "../../stores/rows/cell.ts";
+import type { TimeStore } from "../../stores/time_store.ts";
+import { adderOf, type Aggregation } from "../aggregates.ts";
+import { openWindows, type WindowState } from "./open_windows.ts";
+
+interface Incoming {
+  readonly key: unknown;
+  readonly value: unknown;
+  readonly timestamp: number;
+  readonly headers: readonly Header[];
+}
+
+/** What a record does with the windows of its key. */
+interface Writer {
+  readonly rows: TimeStore<unknown, unknown>;
+  readonly differenceMs: number;
+  /** Stores a window, and passes the change on. */
+  store(record: Incoming, start: number, now: Timed<unknown>): void;
+  /** Adds the record to what a window has, null for nothing, unless the window is closed. */
+  add(record: Incoming, start: number, former: Timed<unknown>): void;
+}
+
+function takeEarly({ rows, add, store }: Writer, record: Incoming): void {
+  const { key, timestamp } = record;
+  const empty = { value: null, timestamp };
+  const known = rows.fetch(key, 0, timestamp + 1);
+  const shared = known[0]?.time === 0 ? known[0] : null;
+  const around = known.filter(({ time }) => time > 0 && time <= timestamp);
+  for (const window of around) add(record, window.time, window);
+  const later = around.at(-1) ?? shared;
+  if (known.at(-1)?.time !== timestamp + 1 && later !== null && later.timestamp > timestamp) {
+    store(record, timestamp + 1, later);
+  }
+  if (shared !== null && shared.timestamp < timestamp) {
+    const start = shared.timestamp + 1;
+    if (!known.some(({ time }) => time === start)) add(record, start, empty);
+  }
+  add(record, 0, shared ?? empty);
+}
+
+function take({ rows, differenceMs, add, store }: Writer, record: Incoming): void {
+  const { key, timestamp } = record;
+  const empty = { value: null, timestamp };
+  const known = rows.fetch(key, Math.max(0, timestamp - 2 * differenceMs), timestamp + 1).reverse();
+  const left = timestamp - differenceMs;
+  const around = known.filter(({ time }) => time >= left && time <= timestamp);
+  for (const window of around) add(record, window.time, window);
+  const hasLeft = around.at(-1)?.time === left;
+  // Another record of the same time has made all windows that this one needs.
+  if (hasLeft && around.at(-1)!.timestamp >= timestamp) return;
+  const before = hasLeft ? around.at(-1)! : known.find(({ time }) => time < left) ?? null;
+  if (before !== null) {
+    const start = before.timestamp + 1;
+    if (start + differenceMs >= timestamp && !known.some(({ time }) => time === start)) {
+      add(record, start, empty);
+    }
+  }
+  if (!hasLeft) {
+    const hasOthers = before !== null && before.timestamp >= left;
+    add(record, left, hasOthers ? { value: before.value, timestamp } : empty);
+  }
+  const later = around.find(({ time }) => time > left);
+  if (known[0]?.time !== timestamp + 1 && later !== undefined && later.timestamp > timestamp) {
+    store(record, timestamp + 1, later);
+  }
+}
+
+export const aggregatingSlidingWindows = (
+  state: WindowState,
+  { differenceMs, graceMs, onClose }: SlidingWindows,
+  aggregation: Aggregation,
+): MakeStep =>
+(task, next) => {
+  const { rows, observed, each, close, late } = openWindows(task, state, {
+    spanMs: differenceMs,
+    windowOf: (key, { time }) => ({ key, start: time, end: time + differenceMs }),
+    isTimedByEnd: false,
+    next,
+  });
+  const added = adderOf(task, aggregation);
+  const writer: Writer = {
+    rows,
+    differenceMs,
+    store({ key, headers }, start, { value, timestamp }) {
+      const previous = state.sendsPrevious ? rows.get(key, start)?.value ?? null : null;
+      rows.put(key, { time: start, value, timestamp });
+      if (onClose) return;
+      each({ key, start, end: start + differenceMs }, { next: value, previous }, timestamp, headers);
+    },
+    add(record, start, former) {
+      if (start + differenceMs < observed.ms - graceMs) return;
+      const value = added(former.value, record.value, record.key);
+      const timestamp = former.value === null
+        ? record.timestamp
+        : Math.max(record.timestamp, former.timestamp);
+      writer.store(record, start, { value, timestamp });
+    },
+  };
+
+  if (onClose) observed.onAdvance = () => close(observed.ms - graceMs, []);
+  return (key, value, timestamp, headers) => {
+    if (key === null) return task.warn(NULL_KEY);
+    if (value === null) return;
+    observed.see(timestamp);
+    const closedMs = observed.ms - graceMs;
+    if (timestamp + differenceMs < closedMs) return late();
+    const record = { key, value, timestamp, headers };
+    if (timestamp < differenceMs) return takeEarly(writer, record);
+    take(writer, record);
+    if (onClose) close(closedMs, headers);
+  };
+};

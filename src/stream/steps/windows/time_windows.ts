@@ -1,0 +1,44 @@
+/** Aggregates over windows of a fixed size. */
+
+import type { TimeWindows } from "../../dsl/groups/windows.ts";
+import type { MakeStep } from "../../graph/node.ts";
+import { NULL_KEY } from "../../task/record_problems.ts";
+import { adderOf, type Aggregation } from "../aggregates.ts";
+import { openWindows, type WindowState } from "./open_windows.ts";
+
+export const aggregatingWindows = (
+  state: WindowState,
+  { sizeMs, advanceMs, startMs, graceMs, onClose }: TimeWindows,
+  aggregation: Aggregation,
+): MakeStep =>
+(task, next) => {
+  const { rows, observed, each, close, late } = openWindows(task, state, {
+    spanMs: sizeMs - 1,
+    windowOf: (key, { time }) => ({ key, start: time, end: time + sizeMs }),
+    isTimedByEnd: false,
+    next,
+  });
+  const added = adderOf(task, aggregation);
+  if (onClose) observed.onAdvance = () => close(observed.ms - graceMs, []);
+  return (key, value, recordTimestamp, headers) => {
+    if (key === null) return task.warn(NULL_KEY);
+    observed.see(recordTimestamp);
+    const closedMs = observed.ms - graceMs;
+    const first = Math.max(0, recordTimestamp - startMs - sizeMs + advanceMs);
+    for (let start = startMs + first - first % advanceMs; start <= recordTimestamp; start += advanceMs) {
+      if (start + sizeMs <= closedMs) {
+        late();
+        continue;
+      }
+      const former = rows.get(key, start);
+      const previous = former === null ? null : former.value;
+      const timestamp = former === null ? recordTimestamp : Math.max(recordTimestamp, former.timestamp);
+      const aggregate = added(previous, value, key);
+      rows.put(key, { time: start, value: aggregate, timestamp });
+      if (onClose) continue;
+      const change = { next: aggregate, previous: state.sendsPrevious ? previous : null };
+      each({ key, start, end: start + sizeMs }, change, timestamp, headers);
+    }
+    if (onClose) close(closedMs, headers);
+  };
+};

@@ -1,0 +1,71 @@
+/**
+ * How stores hold values. Programs may change an object after they have stored it, so values are held as they are
+ * written, and parsed for each reader.
+ */
+
+import { type AnySerde, storedSerde, textSerde } from "../../serdes/serde.ts";
+import { bytesOfText, textOfBytes } from "../../serdes/small_bytes.ts";
+import { storedText, valueOfStored } from "../../serdes/values.ts";
+
+/** A value, and the largest timestamp of its records. */
+export interface Timed<V> {
+  readonly value: V;
+  readonly timestamp: number;
+}
+
+/** The bytes of a value. Text stands for its UTF-8, and a number for its JSON: both are faster and smaller. */
+export type Held = Uint8Array | string | number;
+
+export interface Cell {
+  readonly held: Held;
+  readonly timestamp: number;
+}
+
+/** The memory that an array of bytes takes, without its bytes. */
+const ARRAY_BYTES = 200;
+
+/** About how much memory a value takes. */
+export function heldBytes(held: Held | null): number {
+  if (typeof held === "string") return 32 + held.length;
+  return held instanceof Uint8Array ? ARRAY_BYTES + held.length : 0;
+}
+
+export function bytesOfHeld(held: Held): Uint8Array {
+  return typeof held === "object" ? held : bytesOfText(String(held));
+}
+
+/** Converts the values of one store. */
+export class ValueCodec<V> {
+  readonly #serde: AnySerde;
+  readonly #store: string;
+
+  constructor(serde: AnySerde, store: string) {
+    this.#serde = serde;
+    this.#store = store;
+  }
+
+  /** Null for a removal. */
+  heldOf(value: V | null): Held | null {
+    if (value === null || value === undefined) return null;
+    if (this.#serde === storedSerde) return Number.isFinite(value) ? value as number : storedText(value);
+    if (this.#serde === textSerde && typeof value === "string") return value;
+    return new Uint8Array(this.#serde.serialize(value, this.#store));
+  }
+
+  /** Null for a tombstone, and for null in JSON. Throws for bytes that the serde cannot read. */
+  restored(bytes: Uint8Array | null): Held | null {
+    if (bytes === null) return null;
+    const isText = this.#serde === storedSerde || this.#serde === textSerde;
+    const held = isText ? textOfBytes(bytes) : new Uint8Array(bytes);
+    return (this.valueOf(held) ?? null) === null ? null : held;
+  }
+
+  valueOf(held: Held): V {
+    if (typeof held === "object") return this.#serde.deserialize(held, this.#store);
+    return (typeof held === "string" && this.#serde === storedSerde ? valueOfStored(held) : held) as V;
+  }
+
+  timed(cell: Cell | null): Timed<V> | null {
+    return cell === null ? null : { value: this.valueOf(cell.held), timestamp: cell.timestamp };
+  }
+}

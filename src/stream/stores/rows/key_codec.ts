@@ -1,0 +1,88 @@
+/**
+ * Keys of stores as text with a character for each byte: a map finds it, its order is that of the bytes, and it turns
+ * back into them.
+ */
+
+import { encodeUtf8, textOf } from "../../../core/bytes/bytes.ts";
+import { UsageError } from "../../../core/errors.ts";
+import type { KeyForm } from "../../serdes/key_form.ts";
+import { type AnySerde, isOfJson, keyInForm, textSerde } from "../../serdes/serde.ts";
+import { roomFor } from "../../serdes/small_bytes.ts";
+
+/** The most arguments of one call. */
+const PIECE_BYTES = 4_096;
+const [OPENING_BRACKET, OPENING_BRACE] = [0x5b, 0x7b];
+
+function isAscii(text: string): boolean {
+  for (let index = 0; index < text.length; index++) if (text.charCodeAt(index) > 127) return false;
+  return true;
+}
+
+export function idOfBytes(bytes: Uint8Array): string {
+  if (bytes.length <= PIECE_BYTES) return String.fromCharCode.apply(null, bytes as unknown as number[]);
+  let id = "";
+  for (let at = 0; at < bytes.length; at += PIECE_BYTES) {
+    id += idOfBytes(bytes.subarray(at, at + PIECE_BYTES));
+  }
+  return id;
+}
+
+/** The bytes of an id, with room for `more` behind them. */
+export function bytesOfId(id: string, more = 0): Uint8Array {
+  const bytes = roomFor(id.length + more);
+  for (let index = 0; index < id.length; index++) bytes[index] = id.charCodeAt(index);
+  return bytes;
+}
+
+export class KeyCodec<K> {
+  readonly #serde: AnySerde;
+  readonly #store: string;
+  readonly isText: boolean;
+  readonly isJson: boolean;
+  readonly #form: KeyForm;
+  /** An aggregate looks up a row and writes it next. */
+  #last: { readonly key: string; readonly id: string } | null = null;
+
+  constructor(serde: AnySerde, store: string, form: KeyForm) {
+    this.#form = form;
+    this.#serde = serde;
+    this.#store = store;
+    this.isJson = isOfJson(serde);
+    this.isText = serde === textSerde;
+  }
+
+  idOf(key: K): string {
+    if (typeof key !== "string") {
+      return idOfBytes(this.#serde.serialize(keyInForm(this.#form, this.#serde, key), this.#store));
+    }
+    if (this.isText) return isAscii(key) ? key : idOfBytes(encodeUtf8(key));
+    if (this.#last?.key !== key) {
+      this.#last = { key, id: idOfBytes(this.#serde.serialize(key, this.#store)) };
+    }
+    return this.#last.id;
+  }
+
+  /** The id of a key in a changelog. Throws when it has a window, as keys in the changelog of another program may. */
+  restoredId(bytes: Uint8Array): string {
+    const { length } = bytes;
+    // A time behind the key begins with a zero, which is rare elsewhere.
+    if (length >= 12 && (bytes[length - 12] === 0 || bytes[length - 8] === 0)) this.#check(bytes);
+    // The topic of a table has its keys as their producers wrote them.
+    const isObject = this.isJson && (bytes[0] === OPENING_BRACE || bytes[0] === OPENING_BRACKET);
+    return isObject && this.#form.isSorted
+      ? this.idOf(this.#serde.deserialize(bytes, this.#store))
+      : idOfBytes(bytes);
+  }
+
+  #check(bytes: Uint8Array): void {
+    if (!this.isText) this.#serde.deserialize(bytes, this.#store);
+    else if (textOf(bytes) === null) {
+      throw new UsageError(`a key of ${bytes.length} bytes is not a valid string`);
+    }
+  }
+
+  keyOf(id: string): K {
+    if (this.isText && isAscii(id)) return id as K;
+    return this.#serde.deserialize(bytesOfId(id), this.#store);
+  }
+}

@@ -1,0 +1,56 @@
+/** The memory that the stores of a process share. */
+
+import { TaskError } from "../../task/task_error.ts";
+import { EvictedIds } from "./evicted_ids.ts";
+
+/** A store needs more memory than all stores may take; the task ends, because it would lose rows. */
+export class StateMemoryError extends TaskError {
+  override readonly name = "StateMemoryError";
+}
+
+export const DEFAULT_LIMIT_BYTES = 536_870_912;
+/** The process grows by several times this, because the runtime collects garbage late. */
+export const DEFAULT_CACHE_BYTES = 6_291_456;
+
+/** The rows of a table on disk that are in memory. */
+interface Cache {
+  readonly usedBytes: number;
+  evict(): void;
+}
+
+/** Counts about how much memory the stores take: those that are in memory, and the caches of those on disk. */
+export class StateMemory {
+  readonly limitBytes: number;
+  usedBytes = 0;
+  /** Frees memory of a standby; false when there is none. */
+  onFull: () => boolean = () => false;
+
+  readonly caches: Set<Cache> = new Set();
+  readonly evicted: EvictedIds;
+  cachedBytes = 0;
+  readonly #cacheBytes: number;
+
+  constructor(limitBytes: number = DEFAULT_LIMIT_BYTES, cacheBytes: number = DEFAULT_CACHE_BYTES) {
+    this.limitBytes = limitBytes;
+    this.#cacheBytes = cacheBytes;
+    this.evicted = new EvictedIds(Math.min(cacheBytes, DEFAULT_CACHE_BYTES));
+  }
+
+  /** Empties the largest caches while all together are too large, so that small stores stay in memory. */
+  trimCaches(): void {
+    while (this.cachedBytes > this.#cacheBytes) {
+      [...this.caches].reduce((one, other) => other.usedBytes > one.usedBytes ? other : one).evict();
+    }
+  }
+
+  /** Takes `bytes` for a store in memory, or gives them back when they are below zero. */
+  take(bytes: number, store: string): void {
+    while (bytes > 0 && this.usedBytes + bytes > this.limitBytes) {
+      if (this.onFull()) continue;
+      throw new StateMemoryError(
+        `store "${store}" is full: the stores of this process may hold ${this.limitBytes} bytes in memory`,
+      );
+    }
+    this.usedBytes += bytes;
+  }
+}

@@ -1,0 +1,268 @@
+/**
+ * Rows in the order of their ids, which all kinds of stores are made of. They are in memory, or in a table on disk with
+ * a cache in front. A row that changes several times between two commits is written to the changelog once.
+ */
+
+import type { Table } from "../../../platform/database.ts";
+import { roomFor } from "../../serdes/small_bytes.ts";
+import { bytesOfHeld, type Cell, type Held, heldBytes } from "./cell.ts";
+import { bytesOfId, idOfBytes } from "./key_codec.ts";
+import type { StateMemory } from "./memory.ts";
+import { SortedIds } from "./sorted_ids.ts";
+
+/** Writes a row to the changelog; null when it was removed. */
+export type LogRow = (id: string, value: Uint8Array | null, timestamp: number) => void;
+
+interface Entry {
+  readonly id: string;
+  /** Null for a removal that the changelog or the table still lacks. */
+  held: Held | null;
+  timestamp: number;
+  /** Whether the changelog, and the table, lack its last change. */
+  isUnlogged: boolean;
+  isUnsaved: boolean;
+  /** Whether they may have an earlier value. A row that comes and goes without that is never written. */
+  wasLogged: boolean;
+  wasSaved: boolean;
+}
+
+function newEntry(
+  id: string,
+  { held, timestamp }: Omit<Cell, "held"> & Pick<Entry, "held">,
+  isOld: boolean,
+): Entry {
+  return { id, held, timestamp, isUnlogged: false, isUnsaved: false, wasLogged: isOld, wasSaved: isOld };
+}
+
+/** The memory that an entry and its place in the map take, without the characters of its id and its value. */
+const ENTRY_BYTES = 160;
+/** A table with fewer rows is read when it is attached, and needs no look-up on disk. */
+const PRELOADED_ROWS = 5_000;
+/** A scan reads few rows first, because most callers want few. */
+const FIRST_PAGE_ROWS = 4;
+const MAX_PAGE_ROWS = 256;
+
+const timestampBytes = new Uint8Array(8);
+const timestampView = new DataView(timestampBytes.buffer);
+
+function savedBytes(held: Held, timestamp: number): Uint8Array {
+  const value = bytesOfHeld(held);
+  const bytes = roomFor(8 + value.length);
+  timestampView.setFloat64(0, timestamp);
+  bytes.set(timestampBytes);
+  bytes.set(value, 8);
+  return bytes;
+}
+
+function savedCell(bytes: Uint8Array): Cell {
+  for (let index = 0; index < 8; index++) timestampBytes[index] = bytes[index]!;
+  return { held: bytes.subarray(8), timestamp: timestampView.getFloat64(0) };
+}
+
+export class Rows {
+  readonly #store: string;
+  readonly #memory: StateMemory;
+  readonly #logRow: LogRow;
+  #table: Table | null = null;
+  #entries = new Map<string, Entry>();
+  /** Whether all rows are in memory. */
+  #isWhole = true;
+  /** The ids of all rows while they are in memory, from the first scan on. */
+  #sorted: SortedIds | null = null;
+  #unlogged: Entry[] = [];
+  #unsaved: string[] = [];
+  /** Counts changes, so that a scan knows when its page is outdated. */
+  #version = 0;
+  /** The last id that the table did not have: a store often looks for a row twice before it adds it. */
+  #missingId: string | null = null;
+  /** Its number in the filter of evicted ids; null when the table has rows that the filter does not know. */
+  #owner: number | null = null;
+  usedBytes = 0;
+
+  constructor(store: string, memory: StateMemory, logRow: LogRow) {
+    this.#store = store;
+    this.#memory = memory;
+    this.#logRow = logRow;
+  }
+
+  /** Keeps the rows in a table from now on, and begins with those that it has. Called before the first change. */
+  attach(table: Table): void {
+    this.#table = table;
+    this.#memory.caches.add(this);
+    const rows = table.scan(bytesOfId(""), null, PRELOADED_ROWS);
+    this.#isWhole = rows.length < PRELOADED_ROWS;
+    if (this.#isWhole) this.#owner = this.#memory.evicted.newOwner();
+    for (const [key, value] of this.#isWhole ? rows : []) this.#cache(idOfBytes(key), savedCell(value));
+    this.#memory.trimCaches();
+  }
+
+  /** The cell is valid until the next change. */
+  get(id: string): Cell | null {
+    const entry = this.#entries.get(id);
+    if (entry !== undefined) return entry.held === null ? null : entry as Cell;
+    if (this.#isMissing(id)) return null;
+    const bytes = this.#table!.get(bytesOfId(id));
+    if (bytes === null) {
+      this.#missingId = id;
+      return null;
+    }
+    const cell = savedCell(bytes);
+    this.#cache(id, cell);
+    this.#memory.trimCaches();
+    return cell;
+  }
+
+  /** Changes a row, also in the changelog. Null removes it. */
+  put(id: string, held: Held | null, timestamp: number): void {
+    const entry = this.#change(id, held, timestamp);
+    if (!entry.isUnlogged) this.#unlogged.push(entry);
+    entry.isUnlogged = held !== null || entry.wasLogged || !entry.isUnlogged;
+    this.#dropIfDone(entry);
+    this.#memory.trimCaches();
+  }
+
+  /** Changes a row, but not in the changelog. */
+  set(id: string, held: Held | null, timestamp: number): void {
+    const former = this.#entries.get(id);
+    if (former?.isUnlogged) this.#log(former);
+    const entry = this.#change(id, held, timestamp);
+    entry.wasLogged = true;
+    this.#dropIfDone(entry);
+    this.#memory.trimCaches();
+  }
+
+  /** The rows from one id on and before another, which is null for the end. Rows may change meanwhile. */
+  *range(from: string, before: string | null): Generator<[id: string, cell: Cell]> {
+    for (let limit = FIRST_PAGE_ROWS, isEnd = false; !isEnd;) {
+      const page = this.#page(from, before, limit);
+      const version = this.#version;
+      isEnd = page.isLast;
+      limit = Math.min(4 * limit, MAX_PAGE_ROWS);
+      for (const row of page.rows) {
+        yield row;
+        from = `${row[0]}\0`;
+        if (version === this.#version) continue;
+        [limit, isEnd] = [FIRST_PAGE_ROWS, false];
+        break;
+      }
+    }
+  }
+
+  /** Writes the changes since the last call to the changelog. */
+  log(): void {
+    const entries = this.#unlogged;
+    this.#unlogged = [];
+    for (const entry of entries) {
+      if (!entry.isUnlogged) continue;
+      this.#log(entry);
+      this.#dropIfDone(entry);
+    }
+  }
+
+  /** Writes the changes since the last call to the table, in order: each page of it is then written once. */
+  save(): void {
+    if (this.#unsaved.length === 0) return;
+    for (const id of this.#unsaved.sort()) {
+      const entry = this.#entries.get(id);
+      if (entry?.isUnsaved !== true) continue;
+      const { held, timestamp } = entry;
+      this.#table!.put(bytesOfId(id), held === null ? null : savedBytes(held, timestamp));
+      entry.isUnsaved = false;
+      entry.wasSaved = true;
+      this.#dropIfDone(entry);
+    }
+    this.#unsaved = [];
+  }
+
+  /** Empties the cache. */
+  evict(): void {
+    this.log();
+    this.save();
+    if (this.#owner !== null) {
+      for (const id of this.#entries.keys()) this.#memory.evicted.add(this.#owner, id);
+    }
+    this.#isWhole = false;
+    this.#clear();
+  }
+
+  /** Frees the memory, and forgets changes that were not written. */
+  close(): void {
+    this.#clear();
+    this.#unlogged = [];
+    this.#unsaved = [];
+    this.#memory.caches.delete(this);
+  }
+
+  /** Whether the table certainly lacks a row that is not in memory. */
+  #isMissing(id: string): boolean {
+    return this.#isWhole || id === this.#missingId ||
+      (this.#owner !== null && !this.#memory.evicted.mayHave(this.#owner, id));
+  }
+
+  #page(from: string, before: string | null, limit: number): { rows: [string, Cell][]; isLast: boolean } {
+    if (this.#isWhole) {
+      this.#sorted ??= new SortedIds([...this.#entries.keys()].filter((id) => this.get(id) !== null));
+      const ids = this.#sorted.from(from, limit);
+      const rows: [string, Cell][] = [];
+      for (const id of ids) {
+        if (before === null || id < before) rows.push([id, this.#entries.get(id) as Cell]);
+      }
+      return { rows, isLast: ids.length === 0 || rows.length < ids.length };
+    }
+    this.save();
+    const found = this.#table!.scan(bytesOfId(from), before === null ? null : bytesOfId(before), limit);
+    return {
+      rows: found.map(([key, value]) => [idOfBytes(key), savedCell(value)]),
+      isLast: found.length < limit,
+    };
+  }
+
+  #cache(id: string, cell: Cell): void {
+    this.#count(ENTRY_BYTES + id.length + heldBytes(cell.held));
+    this.#entries.set(id, newEntry(id, cell, true));
+  }
+
+  #change(id: string, held: Held | null, timestamp: number): Entry {
+    let entry = this.#entries.get(id);
+    this.#count(heldBytes(held) + (entry === undefined ? ENTRY_BYTES + id.length : -heldBytes(entry.held)));
+    if (entry === undefined) {
+      this.#entries.set(id, entry = newEntry(id, { held: null, timestamp }, !this.#isMissing(id)));
+    }
+    if (entry.held === null && held !== null) this.#sorted?.add(id);
+    if (entry.held !== null && held === null) this.#sorted?.remove(id);
+    entry.held = held;
+    entry.timestamp = timestamp;
+    if (held === null && !entry.wasSaved) entry.isUnsaved = false;
+    else if (this.#table !== null && !entry.isUnsaved) {
+      entry.isUnsaved = true;
+      this.#unsaved.push(id);
+    }
+    this.#missingId = null;
+    this.#version++;
+    return entry;
+  }
+
+  #log(entry: Entry): void {
+    entry.isUnlogged = false;
+    entry.wasLogged = true;
+    this.#logRow(entry.id, entry.held === null ? null : bytesOfHeld(entry.held), entry.timestamp);
+  }
+
+  #dropIfDone({ id, held, isUnlogged, isUnsaved }: Entry): void {
+    if (held !== null || isUnlogged || isUnsaved) return;
+    this.#entries.delete(id);
+    this.#count(-ENTRY_BYTES - id.length);
+  }
+
+  #count(bytes: number): void {
+    if (this.#table === null) this.#memory.take(bytes, this.#store);
+    else this.#memory.cachedBytes += bytes;
+    this.usedBytes += bytes;
+  }
+
+  #clear(): void {
+    this.#count(-this.usedBytes);
+    this.#entries = new Map();
+    this.#sorted = null;
+  }
+}

@@ -1,0 +1,69 @@
+/** Tables that every instance has in full, shared by all tasks of a process. */
+
+import { UsageError } from "../../core/errors.ts";
+import type { SourceRecord } from "../records.ts";
+import { missingFor } from "../serdes/serde.ts";
+import type { KeyValueStore } from "../stores/key_value_store.ts";
+import { StateMemory } from "../stores/rows/memory.ts";
+import { TaskState } from "./task_state.ts";
+import type { GlobalTable, Topology } from "../graph/topology.ts";
+
+type Rows = KeyValueStore<unknown, unknown>;
+
+export class GlobalTables {
+  readonly #byTopic: ReadonlyMap<string, readonly GlobalTable[]>;
+
+  /** Has no changelogs: its topics are read at each start. */
+  readonly state: TaskState;
+
+  constructor(
+    { globalTables, keyForm }: Pick<Topology, "globalTables" | "keyForm">,
+    memory: StateMemory = new StateMemory(),
+  ) {
+    this.#byTopic = Map.groupBy(globalTables, ({ topic }) => topic);
+    const stores = globalTables.map(({ topic, spec }) => ({
+      name: spec.name,
+      spec,
+      changelog: { topic, retentionMs: null },
+    }));
+    this.state = new TaskState(stores, memory, { keyForm });
+  }
+
+  /**
+   * Applies a record of a topic; each partition is read from its start. When it returns a promise, the next record must
+   * wait for that.
+   */
+  update(topic: string, record: SourceRecord): Promise<void> | undefined {
+    const { key, value, timestamp } = record;
+    if (key === null) return undefined;
+    const later: Promise<void>[] = [];
+    for (const table of this.#byTopic.get(topic) ?? []) {
+      const rows = this.table<unknown, unknown>(table.spec.name);
+      const isSame = table.keySerde.inner === undefined && table.valueSerde.inner === undefined;
+      if (isSame) rows.restore(key, value, Number(timestamp));
+      else later.push(translate(table, rows, record));
+    }
+    return later.length === 0 ? undefined : Promise.all(later).then(() => this.state.log(0));
+  }
+
+  table<K, V>(name: string): KeyValueStore<K, V> {
+    const table = this.state.store(name);
+    if (table === undefined) throw new UsageError(`unknown global table "${name}"`);
+    return table as KeyValueStore<K, V>;
+  }
+}
+
+/** Stores a row that the topic has in another format. */
+async function translate(table: GlobalTable, rows: Rows, record: SourceRecord): Promise<void> {
+  const { topic, keySerde, valueSerde } = table;
+  for (let missing = missingFor(table, topic, record); missing !== null;) {
+    await missing;
+    missing = missingFor(table, topic, record);
+  }
+  const { key, value, timestamp, headers } = record;
+  rows.put(
+    keySerde.deserialize(key!, topic, headers),
+    value === null ? null : valueSerde.deserialize(value, topic, headers),
+    Number(timestamp),
+  );
+}

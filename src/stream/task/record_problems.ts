@@ -1,0 +1,53 @@
+/** Problems that do not fail a record, but may make results wrong. Hosts count them and warn. */
+
+import { textOf } from "../../core/bytes/bytes.ts";
+import { type AnySerde, jsonSerde, serdeOf, textSerde } from "../serdes/serde.ts";
+import { textOfBytes } from "../serdes/small_bytes.ts";
+
+export const NULL_KEY = "a record with a null key is dropped by a grouping, a table or a join; " +
+  "filter such records first, or give them a key";
+export const NO_AGGREGATE = "an aggregator returned undefined, which deletes the row; " +
+  "return the new aggregate, or null to delete the row without this warning";
+const ROUNDED_JSON = 'a JSON integer beyond 2^53 is rounded; the serde "json-bigint" keeps its digits';
+const ROUNDED_LONG = 'a long beyond 2^53 is rounded; the serde "bytes" keeps it';
+const NOT_UTF8 = "bytes that are not UTF-8 are read as U+FFFD, so different keys or values become equal; " +
+  'the serde "bytes" keeps them';
+
+/** The digits of the shortest integer that a double cannot hold. */
+const LONG_DIGITS = 16;
+const STRING_OR_NUMBER = /"[^"\\]*(?:\\.[^"\\]*)*"|[\d.eE+-]+/g;
+const [QUOTE, POINT] = [0x22, 0x2e];
+
+/** Returns the problem when `value` is not all that `bytes` had. */
+type LossCheck = (bytes: Uint8Array, value: unknown) => string | null;
+
+/** Null for a serde that loses nothing. */
+export function lossCheckOf(serde: AnySerde): LossCheck | null {
+  if (serde === jsonSerde) {
+    return (bytes) => hasLongDigits(bytes) && hasRoundedInteger(textOfBytes(bytes)) ? ROUNDED_JSON : null;
+  }
+  if (serde === textSerde) {
+    return (bytes, text) => (text as string).includes("\ufffd") && textOf(bytes) === null ? NOT_UTF8 : null;
+  }
+  return serde === serdeOf("long") ? (_, long) => Number.isSafeInteger(long) ? null : ROUNDED_LONG : null;
+}
+
+const isDigit = (byte: number | undefined) => byte !== undefined && byte >= 0x30 && byte <= 0x39;
+
+/** Looks at every 16th byte only, since it runs for each record. Fractions and quoted digits do not count. */
+function hasLongDigits(bytes: Uint8Array): boolean {
+  for (let at = LONG_DIGITS - 1; at < bytes.length; at += LONG_DIGITS) {
+    if (!isDigit(bytes[at])) continue;
+    let [from, to] = [at, at + 1];
+    while (from > 0 && isDigit(bytes[from - 1])) from--;
+    while (to < bytes.length && isDigit(bytes[to])) to++;
+    if (to - from >= LONG_DIGITS && bytes[from - 1] !== POINT && bytes[from - 1] !== QUOTE) return true;
+    at = to - 1;
+  }
+  return false;
+}
+
+function hasRoundedInteger(json: string): boolean {
+  const tokens = json.match(STRING_OR_NUMBER) ?? [];
+  return tokens.some((token) => /^-?\d{16,}$/.test(token) && String(Number(token)) !== token);
+}

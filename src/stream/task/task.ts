@@ -1,0 +1,396 @@
+/**
+ * One partition of one subtopology. It does no I/O: its host gives it records and the time, writes its records to
+ * topics, and commits when {@link Task.flush} has resolved.
+ */
+
+import { assert } from "../../core/assert.ts";
+import { UsageError } from "../../core/errors.ts";
+import { toNumber } from "../../core/bytes/long.ts";
+import { AsyncWork } from "./async_work.ts";
+import { GlobalTables } from "./global_tables.ts";
+import { asJson } from "../serdes/key_form.ts";
+import type { Node, Step, TopicName } from "../graph/node.ts";
+import { OperatorTime } from "./operator_time.ts";
+import type { SinkRecord, SourceRecord } from "../records.ts";
+import { type AnySerde, isOfJson, keyInForm } from "../serdes/serde.ts";
+import type { KeyValueStore } from "../stores/key_value_store.ts";
+import { StateMemory } from "../stores/rows/memory.ts";
+import type { Store, StoreSpec } from "../stores/store.ts";
+import { endsTask, TaskError } from "./task_error.ts";
+import type { Mark, TaskParts } from "./task_parts.ts";
+import { TaskState } from "./task_state.ts";
+import { Timers } from "./timers.ts";
+import { internalTopics, readersOf, type Subtopology, topicOf, type Topology } from "../graph/topology.ts";
+
+/**
+ * A record that did not parse, or for which the program threw. When a timer of the wall clock threw, the topic is
+ * empty, the offset -1, and the timestamp the time.
+ */
+export interface Failure {
+  readonly topic: string;
+  readonly record: SourceRecord;
+  readonly error: unknown;
+}
+
+/** What runs a task. */
+export interface TaskHost {
+  /** Takes a record for a topic: a sink, a repartition topic, or a changelog. */
+  send(topic: string, record: SinkRecord): void;
+  /** Returns to skip the record, or throws to end the task. */
+  failed(failure: Failure): void;
+  /** Takes a record that came after its window had closed, or after a join or a history had moved on. */
+  late?(late: LateRecord): void;
+  /** Takes a record with a problem that does not fail it. */
+  warn?(problem: RecordProblem): void;
+  /** Throws when a topic would refuse a record, so that this is the failure of the record that it was made of. */
+  check?(topic: string, record: SinkRecord): void;
+  /** How long the host waits for an asynchronous step, in milliseconds. */
+  readonly stepTimeoutMs?: number;
+  /** Calls `act` after a time of the real clock. */
+  after?(delayMs: number, act: () => void): { cancel(): void };
+}
+
+export interface LateRecord {
+  readonly topic: string;
+  readonly record: SourceRecord;
+  /** The store of the operator that has left it out. */
+  readonly store: string;
+  /** The stream time of that operator. */
+  readonly timeMs: number;
+}
+
+export interface RecordProblem {
+  readonly topic: string;
+  readonly record: SourceRecord;
+  /** A text of record_problems.ts. */
+  readonly problem: string;
+}
+
+export interface TaskOptions {
+  readonly subtopology: Subtopology;
+  readonly partition: number;
+  readonly host: TaskHost;
+  readonly wallMs: number;
+  /** What {@link Task.marks} was at the last commit. */
+  readonly marks?: string;
+  /** Shared by all tasks of a process. */
+  readonly memory?: StateMemory;
+  /** Its stores, where the host has made them; the task closes them. */
+  readonly state?: TaskState;
+  readonly globals?: GlobalTables;
+}
+
+const NO_HEADERS: SinkRecord["headers"] = [];
+
+const noRecord = (timestamp: number): SourceRecord => ({
+  offset: -1,
+  timestamp,
+  key: null,
+  value: null,
+  headers: NO_HEADERS,
+});
+
+export class Task implements TaskParts {
+  readonly partition: number;
+  wallMs: number;
+  source: SourceRecord;
+  sourceTopic = "";
+  readonly #topology: Topology;
+  readonly subtopology: Subtopology;
+  readonly #host: TaskHost;
+  readonly #state: TaskState;
+  readonly #time: OperatorTime;
+  /** The times of the operators by name; an operator comes after those that it passes records to. */
+  readonly #times = new Map<string, OperatorTime>();
+  /** The topics that only the application reads. */
+  readonly #internal: ReadonlySet<string>;
+  /** Whether the current record was reported as late. */
+  #isLate = false;
+  readonly #steps = new Map<Node, Step>();
+  readonly #inputs = new Map<string, Step>();
+  readonly #timers = { stream: new Timers(), wall: new Timers() };
+  readonly #globals: GlobalTables;
+  readonly work = new AsyncWork();
+  #end: { readonly error: unknown } | null = null;
+
+  constructor(topology: Topology, options: TaskOptions) {
+    this.partition = options.partition;
+    this.wallMs = options.wallMs;
+    this.source = noRecord(options.wallMs);
+    this.#topology = topology;
+    this.#host = options.host;
+    this.#globals = options.globals ?? new GlobalTables(topology);
+    this.subtopology = options.subtopology;
+    this.#internal = internalTopics(topology);
+    this.#state = options.state ??
+      new TaskState(this.subtopology.stores, options.memory ?? new StateMemory(), topology);
+    this.#state.onChange = (topic, key, value, timestamp) =>
+      this.#host.send(topic, { key, value, timestamp, headers: NO_HEADERS, partition: this.partition });
+    this.#state.marks.takeCommitted(options.marks ?? "");
+    this.#time = this.time("time");
+    this.#time.onAdvance = () => this.#timers.stream.run(this.#time.ms);
+  }
+
+  get streamTimeMs(): number {
+    return this.#time.ms;
+  }
+
+  /** Makes the steps, once the stores are restored: processors may use them at once. The first record does it, too. */
+  start(): void {
+    if (this.#steps.size > 0) return;
+    for (const node of this.subtopology.nodes) if (node.source !== undefined) this.#stepOf(node);
+  }
+
+  /**
+   * Takes a record of a source. Returns a promise only when the queue of an asynchronous step is full: the next record
+   * must wait for it.
+   */
+  process(topic: string, record: SourceRecord): Promise<void> | undefined {
+    this.#check();
+    this.start();
+    this.#isLate = false;
+    const step = this.#inputs.get(topic) ?? this.#inputOf(topic);
+    this.source = record;
+    this.sourceTopic = topic;
+    const timestamp = toNumber(record.timestamp);
+    try {
+      step(record.key, record.value, timestamp, record.headers);
+    } catch (error) {
+      this.#failed(error);
+    }
+    this.#timers.stream.run(this.streamTimeMs);
+    return this.work.isFull ? this.work.untilReady(this.#check) : undefined;
+  }
+
+  /** Calls the timers of the wall clock that are due; the host calls this a few times a second. */
+  tick(wallMs: number): void {
+    this.#withoutRecord();
+    this.wallMs = wallMs;
+    this.source = noRecord(wallMs);
+    this.#timers.wall.run(wallMs);
+  }
+
+  /** Lets a time that is held go on, as far as records have come: no earlier ones are on their way. */
+  raiseTimeLimit(limitMs: number): void {
+    if (limitMs <= this.#state.timeLimitMs) return;
+    this.mark("limit").ms = limitMs;
+    this.#catchUp(-1);
+  }
+
+  /** Sets the time of all operators forward without a record, because the topics are quiet. */
+  advanceTo(timeMs: number): void {
+    if (this.#state.isTimeHeld) this.mark("limit").ms = Math.max(this.#state.timeLimitMs, timeMs);
+    this.#catchUp(timeMs);
+  }
+
+  #catchUp(leastMs: number): void {
+    this.#withoutRecord();
+    for (const time of [...this.#times.values()].reverse()) {
+      try {
+        time.catchUp(leastMs);
+      } catch (error) {
+        this.#failed(error);
+      }
+    }
+  }
+
+  /** A timer has no record, and the bytes of the last one are not valid any more. */
+  #withoutRecord(): void {
+    this.#check();
+    this.start();
+    this.source = noRecord(this.wallMs);
+    this.sourceTopic = "";
+  }
+
+  /** Takes a record of the changelog of a store, the oldest first, before the first {@link process}. */
+  restore(store: string, record: Pick<SourceRecord, "key" | "value" | "timestamp">): void {
+    this.#state.restore(store, record);
+  }
+
+  /** Resolves when all records have been processed: offsets may be committed then. */
+  async flush(): Promise<void> {
+    this.#check();
+    await this.work.untilIdle(this.#check);
+    this.#state.log(this.wallMs);
+  }
+
+  /** Times that the task needs when another instance continues it; they are committed with its offsets. */
+  get marks(): string {
+    return this.#state.marks.text;
+  }
+
+  /** Ends the task with an error if an asynchronous step is running: {@link process} and {@link flush} reject. */
+  interrupt(): void {
+    if (this.work.isIdle) return;
+    this.#end ??= {
+      error: new TaskError(`partition ${this.partition}: an asynchronous step does not finish`),
+    };
+    this.work.wake();
+  }
+
+  /** Ends the task, and returns its state for a standby. */
+  release(): TaskState {
+    this.#end ??= { error: new Error("the task is closed") };
+    this.work.cancelTimers();
+    this.#state.onChange = () => {};
+    this.#state.marks.follow();
+    return this.#state;
+  }
+
+  /** Frees the memory of its stores, and ignores the results of asynchronous steps that are still running. */
+  close(): void {
+    this.release().close();
+  }
+
+  topic(name: TopicName): string {
+    return topicOf(this.#topology.applicationId, name);
+  }
+
+  store<S extends Store>({ name }: StoreSpec<S>): S {
+    const store = this.#state.store(name);
+    assert(store !== undefined, `the operator did not say that it uses the store ${name}`);
+    return store as S;
+  }
+
+  global<K, V>(name: string): KeyValueStore<K, V> {
+    return this.#globals.table(name);
+  }
+
+  mark(name: string): Mark {
+    return this.#state.marks.of(name);
+  }
+
+  time(name: string): OperatorTime {
+    const held = this.#state.isTimeHeld
+      ? { seen: this.mark(`${name}Seen`), limit: this.mark("limit") }
+      : null;
+    const time = this.#times.get(name) ?? new OperatorTime(this.mark(name), held);
+    this.#times.set(name, time);
+    return time;
+  }
+
+  see(timestamp: number): void {
+    if (!(timestamp >= 0)) {
+      throw new UsageError(`invalid record timestamp ${timestamp}; expected a time in 1970 or later`);
+    }
+    this.#time.see(timestamp);
+  }
+
+  late(store: string, timeMs: number): void {
+    if (!this.#isLate) this.#host.late?.({ topic: this.sourceTopic, record: this.source, store, timeMs });
+    this.#isLate = true;
+  }
+
+  warn(problem: string): void {
+    this.#host.warn?.({ topic: this.sourceTopic, record: this.source, problem });
+  }
+
+  keyFor(topic: string, serde: AnySerde): (key: unknown) => unknown {
+    const { subtopologies, keyForm } = this.#topology;
+    const joined = subtopologies.flatMap(({ copartitioned }) => copartitioned).find((one) =>
+      one.includes(topic)
+    );
+    // The producers of another topic decide which bytes a key has, and so its partition.
+    const isOwn = (joined ?? [topic]).every((one) => this.#internal.has(one));
+    if (isOwn) return (key) => keyInForm(keyForm, serde, key);
+    return isOfJson(serde) ? asJson : (key) => key;
+  }
+
+  limitStep(
+    timeoutMs: number | null,
+    onTimeout: (timeoutMs: number) => void,
+  ): { cancel(): void } | undefined {
+    const limitMs = Math.min(timeoutMs ?? Infinity, this.#host.stepTimeoutMs ?? Infinity);
+    return limitMs === Infinity ? undefined : this.#host.after?.(limitMs, () => onTimeout(limitMs));
+  }
+
+  schedule(everyMs: number, clock: "stream" | "wall", act: (nowMs: number) => void): () => void {
+    return this.#timers[clock].add(clock === "stream" ? 0 : this.wallMs + everyMs, everyMs, (nowMs) => {
+      try {
+        act(nowMs);
+      } catch (error) {
+        this.#failed(error);
+      }
+    });
+  }
+
+  send(topic: string, record: SinkRecord): void {
+    this.#host.check?.(topic, record);
+    this.#host.send(topic, record);
+  }
+
+  resume(topic: string, record: SourceRecord, act: () => void): void {
+    const [formerTopic, former] = [this.sourceTopic, this.source];
+    this.sourceTopic = topic;
+    this.source = record;
+    this.#isLate = false;
+    try {
+      if (this.#end === null) act();
+    } catch (error) {
+      this.#note(error);
+    }
+    this.sourceTopic = formerTopic;
+    this.source = former;
+  }
+
+  guarded(step: Step): Step {
+    return (key, value, timestamp, headers) => {
+      try {
+        step(key, value, timestamp, headers);
+      } catch (error) {
+        this.#failed(error);
+      }
+    };
+  }
+
+  #failed(error: unknown): void {
+    // An error that the host threw passes here once for each step above.
+    if (this.#end !== null) throw this.#end.error;
+    try {
+      if (endsTask(error)) throw error;
+      this.#host.failed({ topic: this.sourceTopic, record: this.source, error });
+    } catch (end) {
+      this.#end = { error: end };
+      throw end;
+    }
+  }
+
+  /** Reports a failure to the host. If that ends the task, later calls throw the same error. */
+  #note(error: unknown): void {
+    try {
+      this.#failed(error);
+    } catch {
+      this.work.wake();
+    }
+  }
+
+  readonly #check = (): void => {
+    if (this.#end !== null) throw this.#end.error;
+  };
+
+  #inputOf(topic: string): Step {
+    const readers = readersOf(this.#topology, this.subtopology, topic);
+    assert(readers.length > 0, `no source of the task reads ${topic}`);
+    const step = this.#all(readers.map((node) => this.#stepOf(node)));
+    this.#inputs.set(topic, step);
+    return step;
+  }
+
+  #stepOf(node: Node): Step {
+    const made = this.#steps.get(node);
+    if (made !== undefined) return made;
+    const each = node.children.map((child) => this.#stepOf(child));
+    const step = node.make(this, this.#all(each), each);
+    this.#steps.set(node, step);
+    return step;
+  }
+
+  /** One step that calls several. When one of them fails, the others still get the record. */
+  #all(steps: readonly Step[]): Step {
+    if (steps.length === 1) return steps[0]!;
+    const guarded = steps.map((step) => this.guarded(step));
+    return (key, value, timestamp, headers) => {
+      for (const step of guarded) step(key, value, timestamp, headers);
+    };
+  }
+}

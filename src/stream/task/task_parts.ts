@@ -1,0 +1,50 @@
+/** The parts of a task that its operators use. */
+
+import type { AsyncWork } from "./async_work.ts";
+import type { Step, TopicName } from "../graph/node.ts";
+import type { OperatorTime } from "./operator_time.ts";
+import type { SinkRecord, SourceRecord } from "../records.ts";
+import type { AnySerde } from "../serdes/serde.ts";
+import type { KeyValueStore } from "../stores/key_value_store.ts";
+import type { Store, StoreSpec } from "../stores/store.ts";
+
+/** A time that an operator needs when another instance continues its task; -1 at first. */
+export interface Mark {
+  ms: number;
+}
+
+export interface TaskParts {
+  readonly partition: number;
+  /** The largest timestamp of all records so far; -1 before the first. */
+  readonly streamTimeMs: number;
+  readonly wallMs: number;
+  /** The source record that is being processed, and its topic; without bytes while a timer of the wall clock acts. */
+  readonly source: SourceRecord;
+  readonly sourceTopic: string;
+  /** The whole name of a topic. */
+  topic(name: TopicName): string;
+  store<S extends Store>(spec: StoreSpec<S>): S;
+  /** The table of a {@link GlobalTable}. */
+  global<K, V>(name: string): KeyValueStore<K, V>;
+  mark(name: string): Mark;
+  /** The stream time of an operator, which is kept in the mark with this name. */
+  time(name: string): OperatorTime;
+  /** Takes the time of the record that a source has read. Throws when it is invalid. */
+  see(timestamp: number): void;
+  /** Reports that the operator with a store leaves the current record out, because its time is `timeMs` already. */
+  late(store: string, timeMs: number): void;
+  /** Reports a problem of record_problems.ts for the current record. */
+  warn(problem: string): void;
+  /** Returns what gives a key the form in which it is written to a topic. */
+  keyFor(topic: string, serde: AnySerde): (key: unknown) => unknown;
+  /** Starts the timeout of an asynchronous step: `timeoutMs`, or the host's if that is shorter. */
+  limitStep(timeoutMs: number | null, onTimeout: (timeoutMs: number) => void): { cancel(): void } | undefined;
+  /** Calls `act` with the time when it has gone on by `everyMs`; returns what ends that. */
+  schedule(everyMs: number, clock: "stream" | "wall", act: (nowMs: number) => void): () => void;
+  send(topic: string, record: SinkRecord): void;
+  readonly work: AsyncWork;
+  /** Continues with an earlier record; an error of `act` is the failure of that record. */
+  resume(topic: string, record: SourceRecord, act: () => void): void;
+  /** The same step, but it never throws: failures go to the host, and the caller can pass on more records. */
+  guarded(step: Step): Step;
+}

@@ -1,0 +1,149 @@
+/** The stores and marks of a task. A standby has them without a task, and reads the changelogs. */
+
+import { messageOf, UsageError } from "../../core/errors.ts";
+import type { Database } from "../../platform/database.ts";
+import { KeyForm } from "../serdes/key_form.ts";
+import { Marks } from "./marks.ts";
+import type { SourceRecord } from "../records.ts";
+import { bytesOfHeld, type Held } from "../stores/rows/cell.ts";
+import { bytesOfId } from "../stores/rows/key_codec.ts";
+import type { KeyValueStore } from "../stores/key_value_store.ts";
+import type { StateMemory } from "../stores/rows/memory.ts";
+import { Rows } from "../stores/rows/rows.ts";
+import type { Store, StoreParts } from "../stores/store.ts";
+import { endsTask } from "./task_error.ts";
+import type { StoreDescription } from "../graph/topology.ts";
+
+/** A change of a row, for the changelog `topic`. */
+export type OnChange = (topic: string, key: Uint8Array, value: Uint8Array | null, timestamp: number) => void;
+
+type Row = Pick<SourceRecord, "key" | "value" | "timestamp">;
+
+export interface StateOptions {
+  readonly keyForm?: KeyForm;
+  /** Whether the time of the task follows the tasks that write its repartition topics. */
+  readonly isTimeHeld?: boolean;
+  /** The most bytes of a key and a value that a changelog takes. */
+  readonly maxRowBytes?: (topic: string) => number;
+}
+
+/** What a database needs to have besides the rows. */
+export interface StateSummary {
+  readonly totals: Readonly<Record<string, object>>;
+  readonly marks: Readonly<Record<string, string>>;
+}
+
+export class TaskState {
+  readonly marks: Marks;
+  readonly isTimeHeld: boolean;
+  /** Writes a change to its changelog. */
+  onChange: OnChange = () => {};
+  readonly #stores = new Map<string, Store>();
+  readonly #changelogs: ReadonlyMap<string, string>;
+  /** By the names of their tables. */
+  readonly #rows = new Map<string, Rows>();
+  readonly #totals: Record<string, object> = Object.create(null);
+
+  constructor(stores: readonly StoreDescription[], memory: StateMemory, options: StateOptions = {}) {
+    this.#changelogs = new Map(stores.map(({ name, changelog }) => [name, changelog.topic]));
+    this.marks = new Marks(new Set(this.#changelogs.keys()));
+    this.isTimeHeld = options.isTimeHeld ?? false;
+    for (const store of stores) {
+      this.#stores.set(store.name, store.spec.open(this.#partsOf(store, memory, options)));
+    }
+  }
+
+  /** The time of the task does not pass this. */
+  get timeLimitMs(): number {
+    return this.isTimeHeld ? this.marks.of("limit").ms : Infinity;
+  }
+
+  store(name: string): Store | undefined {
+    return this.#stores.get(name);
+  }
+
+  /** Keeps the rows in a database, and begins with those that it has. Called before the first change. */
+  attach(database: Database, summary: StateSummary | null): void {
+    for (const [name, rows] of this.#rows) rows.attach(database.table(name));
+    for (const [name, totals] of Object.entries(this.#totals)) Object.assign(totals, summary?.totals[name]);
+    for (const [store, text] of Object.entries(summary?.marks ?? {})) this.marks.takeLogged(store, text);
+  }
+
+  /** Takes a record of the changelog of a store, the oldest first. */
+  restore(store: string, { key, value, timestamp }: Row): void {
+    const found = this.#stores.get(store);
+    if (found === undefined) throw new UsageError(`the task has no store "${store}"`);
+    if (key === null) return;
+    try {
+      if (!this.marks.restore(store, key, value)) found.restore(key, value, Number(timestamp));
+    } catch (error) {
+      if (endsTask(error)) throw error;
+      throw new UsageError(
+        `store "${store}" has rows of another program: ${messageOf(error)}; rename the store to start it ` +
+          "empty, or run the program that wrote them",
+      );
+    }
+  }
+
+  /** Takes a record of the topic of a table that the task has processed, and that the changelog lacks. */
+  takeOver(store: string, { key, value, timestamp }: Row): void {
+    // Records that a task refuses changed no row when they were processed.
+    if (key === null || Number(timestamp) < 0) return;
+    try {
+      (this.#stores.get(store) as KeyValueStore<unknown, unknown>).takeOver(key, value, Number(timestamp));
+    } catch (error) {
+      if (endsTask(error)) throw error;
+    }
+  }
+
+  /** Writes the changed rows, and the marks that do not fit beside the offsets, to the changelogs. */
+  log(nowMs: number): void {
+    for (const rows of this.#rows.values()) rows.log();
+    for (const [store, key, value] of this.marks.changes()) {
+      this.onChange(this.#changelogs.get(store)!, key, value, nowMs);
+    }
+  }
+
+  /** Writes the changed rows to the database, and returns what it needs to have besides. */
+  save(): StateSummary {
+    for (const rows of this.#rows.values()) rows.save();
+    return { totals: this.#totals, marks: this.marks.logged };
+  }
+
+  /** Frees the memory of the stores. */
+  close(): void {
+    for (const rows of this.#rows.values()) rows.close();
+  }
+
+  #partsOf(
+    { name, changelog: { topic } }: StoreDescription,
+    memory: StateMemory,
+    { keyForm = new KeyForm(), maxRowBytes }: StateOptions,
+  ): StoreParts {
+    const maxBytes = maxRowBytes?.(topic) ?? Infinity;
+    const changed: StoreParts["changed"] = (key, value, timestamp) =>
+      this.onChange(topic, key, value, timestamp);
+    return {
+      keyForm,
+      changed,
+      rows: (keyOf = bytesOfId) => {
+        const rows = new Rows(name, memory, (id, value, timestamp) => changed(keyOf(id), value, timestamp));
+        this.#rows.set(`${this.#rows.size} ${name}`, rows);
+        return rows;
+      },
+      totals: (first) => this.#totals[name] = first,
+      timeLimitMs: () => this.timeLimitMs,
+      checkSize(id: string, held: Held | null) {
+        const length = held === null || typeof held === "number" ? 0 : held.length;
+        // A character takes up to three bytes.
+        if (id.length + 3 * length <= maxBytes) return;
+        const bytes = id.length + (held === null ? 0 : bytesOfHeld(held).length);
+        if (bytes <= maxBytes) return;
+        throw new UsageError(
+          `a row of ${bytes} bytes is too large for store "${name}"; expected at most ${maxBytes}, the ` +
+            `limit from max.message.bytes of topic "${topic}" and max.request.size`,
+        );
+      },
+    };
+  }
+}

@@ -1,0 +1,103 @@
+/** Finds the segments among listed objects: those that can be read, and those that lack something. */
+
+import { DecodeError } from "../../core/errors.ts";
+import type { Logger } from "../../core/logger.ts";
+import { INDEXES, LOG, MANIFEST } from "./object_keys.ts";
+import {
+  DamagedObjectError,
+  getIfPresent,
+  hasObject,
+  type ObjectStore,
+  type StoredObject,
+} from "../store/object_store.ts";
+import type { SegmentObjects, SegmentPart } from "./partition_objects.ts";
+import { readManifests } from "./read_manifests.ts";
+import type { SegmentEntry } from "./segment_manifest.ts";
+
+export interface ListedSegments {
+  /** The segments whose batches are all there, by key. */
+  readonly segments: ReadonlyMap<string, SegmentEntry>;
+  /** The listed objects of the segments that lack something, by key. */
+  readonly incomplete: Map<string, IncompleteSegment>;
+}
+
+export interface IncompleteSegment {
+  readonly objects: SegmentObjects;
+  /** Whether all its batches may be there. */
+  readonly isRepairable: boolean;
+}
+
+export interface ListedSegmentsOptions {
+  readonly store: ObjectStore;
+  readonly logger: Logger;
+  /** Known segments before this offset are expected to disappear. */
+  readonly start: number;
+  /** The keys of the manifests and indexes that a read has found damaged. */
+  readonly suspects: ReadonlySet<string>;
+}
+
+/** Reads the manifests of the segments that are not known. Throws StoreError. */
+export async function readListedSegments(
+  listed: ReadonlyMap<string, SegmentObjects>,
+  known: ReadonlyMap<string, SegmentEntry>,
+  { store, logger, start, suspects }: ListedSegmentsOptions,
+): Promise<ListedSegments> {
+  const isUnread = (key: string, manifest: StoredObject) =>
+    !known.has(key) || manifest.sizeBytes === 0 || suspects.has(manifest.key);
+  const unread = [...listed].flatMap(([key, { [MANIFEST]: one }]) =>
+    one !== undefined && isUnread(key, one) ? one : []
+  );
+  const read = await readManifests(store, unread);
+  for (const [key, reason] of read.faults) {
+    logger.warn("invalid manifest in remote storage", { key, reason });
+  }
+  const segments = new Map<string, SegmentEntry>();
+  const incomplete = new Map<string, IncompleteSegment>();
+  const described = new Map([...known, ...read.segments]);
+  for (const [key, segment] of described) {
+    const objects = listed.get(key) ?? {};
+    if (segment.endOffset <= start) {
+      if (listed.has(key)) segments.set(key, segment);
+      continue;
+    }
+    // A store may list an object late, so it is asked for each one that the listing lacks.
+    const has = async (part: SegmentPart) =>
+      objects[part] !== undefined || await hasObject(store, key + part);
+    const hasManifest = !read.faults.has(key + MANIFEST) && await has(MANIFEST);
+    // An encoded segment is unreadable until its manifest is built again.
+    const isReadable = hasManifest || !segment.isEncoded;
+    const hasBatches = objects[LOG] === undefined
+      ? isReadable && await hasAllBatches(store, key, segment)
+      : !isCutShort(segment, objects);
+    if (hasBatches && isReadable) segments.set(key, segment);
+    const isDamaged = objects[INDEXES]?.sizeBytes === 0 || suspects.has(key + INDEXES);
+    if (hasBatches && hasManifest && !isDamaged && await has(INDEXES)) continue;
+    if (hasBatches || listed.has(key)) incomplete.set(key, { objects, isRepairable: hasBatches });
+  }
+  for (const [key, objects] of listed) {
+    if (!described.has(key)) incomplete.set(key, { objects, isRepairable: objects[LOG] !== undefined });
+  }
+  return { segments, incomplete };
+}
+
+/** Asks the store for the last byte of a segment. Throws StoreError, also when the object is cut short. */
+export async function hasAllBatches(
+  store: ObjectStore,
+  key: string,
+  segment: SegmentEntry,
+): Promise<boolean> {
+  const { sizeBytes, isEncoded } = segment;
+  if (isEncoded) {
+    try {
+      if (await getIfPresent(store, key + MANIFEST) === null) return false;
+    } catch (error) {
+      throw error instanceof DecodeError ? new DamagedObjectError(key + MANIFEST, error.message) : error;
+    }
+  }
+  return sizeBytes === 0 || await hasObject(store, key + LOG, { position: sizeBytes - 1, byteLength: 1 });
+}
+
+/** Whether the listed object of a segment's batches is too short. Of an encoded one only an empty object is. */
+export function isCutShort({ isEncoded, sizeBytes }: SegmentEntry, objects: SegmentObjects): boolean {
+  return (objects[LOG]?.sizeBytes ?? 0) < (isEncoded ? Math.min(1, sizeBytes) : sizeBytes);
+}

@@ -1,0 +1,47 @@
+/** The JSON of a manifest, read with care: it may come from elsewhere. */
+
+import { textOf } from "../../core/bytes/bytes.ts";
+import { DecodeError, messageOf } from "../../core/errors.ts";
+
+/** Throws DecodeError. */
+export function wholeNumber(value: unknown): number {
+  const number = Number(value);
+  if (Number.isSafeInteger(number) && number >= 0) return number;
+  throw new DecodeError(
+    `read manifest: invalid value "${String(value).slice(0, 40)}", expected a whole number`,
+  );
+}
+
+/** An object in the JSON of a manifest. */
+export class ManifestFields {
+  readonly all: Readonly<Record<string, unknown>>;
+
+  constructor(value: unknown, name: string) {
+    if (typeof value !== "object" || value === null) {
+      throw new DecodeError(`read manifest: missing ${name}`);
+    }
+    this.all = value as Readonly<Record<string, unknown>>;
+  }
+
+  static parse(bytes: Uint8Array): ManifestFields {
+    let value: unknown;
+    try {
+      value = JSON.parse(textOf(bytes) ?? "");
+    } catch (error) {
+      throw new DecodeError(`read manifest: ${messageOf(error)}`);
+    }
+    return new ManifestFields(value, "manifest");
+  }
+
+  value(name: string): unknown {
+    return this.all[name];
+  }
+
+  number(name: string): number {
+    return wholeNumber(this.all[name]);
+  }
+
+  fields(name: string): ManifestFields {
+    return new ManifestFields(this.all[name], name);
+  }
+}

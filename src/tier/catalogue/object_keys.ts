@@ -1,0 +1,83 @@
+/**
+ * The names of a partition's objects, as Aiven's open-source plugin for Kafka lays them:
+ * `TOPIC-TOPICID/PARTITION/OFFSET-SEGMENTID` with the suffixes below.
+ */
+
+import type { Uuid } from "../../core/ids.ts";
+import { offsetName, offsetOfName } from "../../log/files/file_names.ts";
+
+/** Of the batches: Kafka's segment as it is. */
+export const LOG = ".log";
+/** Of Kafka's index files, concatenated. */
+export const INDEXES = ".indexes";
+/** Of the manifest. It is stored last, and removed first. */
+export const MANIFEST = ".rsm-manifest";
+
+// That plugin has none of the following objects. Their names begin with a letter, so listings have them behind all
+// segments. Only start markers of earlier releases begin with their offset.
+
+/** Of a start marker: an empty object whose name says where the partition begins. */
+const START = ".log-start";
+/** Of a list of objects that a leader has discarded. */
+export const DISCARDS = ".discards";
+/** The name of the summary of a partition's manifests. */
+export const SUMMARY = "summary.json";
+
+/** A partition whose segments are stored. */
+export interface TieredPartition {
+  readonly topic: string;
+  readonly topicId: Uuid;
+  readonly index: number;
+}
+
+/** The folder of a topic. */
+export function topicFolder({ topic, topicId }: Omit<TieredPartition, "index">): string {
+  return `${topic}-${topicId}`;
+}
+
+/** The id of the topic whose folder has this name; null for another folder. */
+export function topicIdOfFolder(name: string): Uuid | null {
+  return /^[a-zA-Z0-9._-]{1,249}-[A-Za-z0-9_-]{22}$/.test(name) ? name.slice(-22) as Uuid : null;
+}
+
+/** The prefix of a partition's keys. */
+export function partitionPrefix(partition: TieredPartition): string {
+  return `${topicFolder(partition)}/${partition.index}/`;
+}
+
+/** The key of a segment without its suffix. */
+export function segmentKey(partition: TieredPartition, baseOffset: number, id: Uuid): string {
+  return `${partitionPrefix(partition)}${offsetName(baseOffset)}-${id}`;
+}
+
+/** The offset that the key of a segment's object tells. */
+export function baseOffsetOf(key: string): number {
+  return parseInt(key.slice(key.lastIndexOf("/") + 1), 10);
+}
+
+/** The name of an object without its folder and its suffix. */
+export function stemOf(key: string): string {
+  return key.slice(key.lastIndexOf("/") + 1).split(".", 1)[0]!;
+}
+
+/** The id at the end of an object's name; null when it has none. */
+export function idOfKey(key: string): Uuid | null {
+  const stem = stemOf(key);
+  return stem.at(-23) === "-" ? stem.slice(-22) as Uuid : null;
+}
+
+/** The key of a marker that says that a partition begins at `offset`. */
+export function startKey(partition: TieredPartition, offset: number, id: Uuid): string {
+  return `${partitionPrefix(partition)}start-${offsetName(offset)}-${id}${START}`;
+}
+
+/** The offset in the key of a start marker; null for other objects. */
+export function offsetOfStart(key: string): number | null {
+  if (!key.endsWith(START)) return null;
+  const digits = /^(?:start-)?(\d{1,20})(?:-.{22})?$/.exec(stemOf(key))?.[1];
+  return digits === undefined ? null : offsetOfName(digits, "");
+}
+
+export function discardsKey(partition: TieredPartition, id: Uuid): string {
+  return `${partitionPrefix(partition)}discarded-${id}${DISCARDS}`;
+}

@@ -1,0 +1,42 @@
+/** Sorts the listing of a partition's objects by their kinds. */
+
+import type { History } from "../history/history.ts";
+import { baseOffsetOf, DISCARDS, INDEXES, LOG, MANIFEST, offsetOfStart, SUMMARY } from "./object_keys.ts";
+import type { StoredObject } from "../store/object_store.ts";
+
+/** The suffixes of a segment's objects, in the order of their removal. */
+export const SEGMENT_PARTS = [MANIFEST, LOG, INDEXES] as const;
+export type SegmentPart = (typeof SEGMENT_PARTS)[number];
+
+/** The listed objects of one segment. */
+export type SegmentObjects = { [Part in SegmentPart]?: StoredObject };
+
+export interface PartitionObjects {
+  /** By their keys without suffix. */
+  readonly segments: ReadonlyMap<string, SegmentObjects>;
+  /** The keys of start markers. */
+  readonly starts: readonly string[];
+  readonly discards: readonly StoredObject[];
+  /** The keys of objects that another history has stored. */
+  readonly foreign: readonly string[];
+  /** The keys of all other objects, such as unfinished uploads. */
+  readonly others: readonly string[];
+}
+
+export function sortObjects(objects: readonly StoredObject[], history: History): PartitionObjects {
+  const segments = new Map<string, SegmentObjects>();
+  const [starts, foreign, others]: [string[], string[], string[]] = [[], [], []];
+  const discards: StoredObject[] = [];
+  for (const object of objects) {
+    const { key } = object;
+    const part = SEGMENT_PARTS.find((suffix) => key.endsWith(suffix));
+    if (!history.owns(key)) foreign.push(key);
+    else if (part !== undefined && Number.isSafeInteger(baseOffsetOf(key))) {
+      const segment = key.slice(0, -part.length);
+      segments.set(segment, { ...segments.get(segment), [part]: object });
+    } else if (offsetOfStart(key) !== null) starts.push(key);
+    else if (key.endsWith(DISCARDS)) discards.push(object);
+    else if (!key.endsWith(`/${SUMMARY}`)) others.push(key);
+  }
+  return { segments, starts, discards, foreign, others };
+}

@@ -1,0 +1,44 @@
+/** Reads manifests that a store lists. */
+
+import { DecodeError } from "../../core/errors.ts";
+import { MANIFEST } from "./object_keys.ts";
+import { type ObjectStore, type StoredObject, StoreError } from "../store/object_store.ts";
+import { decodeManifest, MAX_MANIFEST_BYTES, type TieredSegment } from "./segment_manifest.ts";
+
+/** How many are read at the same time. */
+const PARALLEL_READS = 16;
+
+export interface Manifests {
+  /** By their keys without suffix. */
+  readonly segments: ReadonlyMap<string, TieredSegment>;
+  /** Why others cannot be used, by their keys. */
+  readonly faults: ReadonlyMap<string, string>;
+}
+
+/** Leaves out those that are removed meanwhile. Throws StoreError. */
+export async function readManifests(
+  store: ObjectStore,
+  manifests: readonly StoredObject[],
+): Promise<Manifests> {
+  const segments = new Map<string, TieredSegment>();
+  const faults = new Map<string, string>();
+  const read = async ({ key, sizeBytes }: StoredObject) => {
+    try {
+      if (sizeBytes > MAX_MANIFEST_BYTES) {
+        throw new DecodeError(`it has ${sizeBytes} bytes, expected a small JSON document`);
+      }
+      // Half of one would be a fault, and the records of its segment would count as deleted. Of a range all must come.
+      if (sizeBytes === 0) throw new DecodeError("it is empty");
+      const bytes = await store.get(key, { position: 0, byteLength: sizeBytes });
+      segments.set(key.slice(0, -MANIFEST.length), decodeManifest(bytes, key));
+    } catch (error) {
+      if (error instanceof StoreError && error.isMissing) return;
+      if (!(error instanceof DecodeError)) throw error;
+      faults.set(key, error.message);
+    }
+  };
+  for (let at = 0; at < manifests.length; at += PARALLEL_READS) {
+    await Promise.all(manifests.slice(at, at + PARALLEL_READS).map(read));
+  }
+  return { segments, faults };
+}

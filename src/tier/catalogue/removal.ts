@@ -1,0 +1,71 @@
+/** Removes objects of a partition, and logs each removal with its reason. */
+
+import type { Logger } from "../../core/logger.ts";
+import type { Clock } from "../../platform/platform.ts";
+import type { StoreRights } from "../history/store_rights.ts";
+import type { ObjectStore } from "../store/object_store.ts";
+import { SEGMENT_PARTS } from "./partition_objects.ts";
+import type { TierTimes } from "../tier_times.ts";
+
+export interface RemovalParts {
+  readonly store: ObjectStore;
+  readonly rights: StoreRights;
+  readonly times: TierTimes;
+  readonly clock: Clock;
+  readonly logger: Logger;
+}
+
+/** Throws StoreError. */
+export async function removeObject(
+  { store, logger }: Pick<RemovalParts, "store" | "logger">,
+  key: string,
+  reason: string,
+): Promise<void> {
+  await store.remove(key);
+  logger.info("removed an object from remote storage", { key, reason });
+}
+
+/** `key` has no suffix. Throws StoreError. */
+export async function removeSegment(
+  { store, logger }: Pick<RemovalParts, "store" | "logger">,
+  key: string,
+  reason: string,
+): Promise<void> {
+  for (const suffix of SEGMENT_PARTS) await store.remove(key + suffix);
+  logger.info("removed a segment from remote storage", { key, reason });
+}
+
+/** Objects that no segment needs. They go when two listings, a sweep apart, have them: a copy may be in progress. */
+export class Orphans {
+  readonly #parts: RemovalParts;
+  /** Since when each is known, by the monotonic clock. */
+  #sinceMs = new Map<string, number>();
+  /** The reasons for the removals that are due, by key. */
+  readonly #due = new Map<string, string>();
+
+  constructor(parts: RemovalParts) {
+    this.#parts = parts;
+  }
+
+  /** Takes the orphans of a listing, with the reason for each. */
+  onListed(reasons: ReadonlyMap<string, string>): void {
+    const nowMs = this.#parts.clock.monotonicMs();
+    const before = this.#sinceMs;
+    this.#sinceMs = new Map();
+    this.#due.clear();
+    for (const [key, reason] of reasons) {
+      const sinceMs = before.get(key) ?? nowMs;
+      this.#sinceMs.set(key, sinceMs);
+      if (nowMs - sinceMs >= this.#parts.times.sweepMs) this.#due.set(key, reason);
+    }
+  }
+
+  /** Removes those that are due and that `isNeeded` does not keep. Throws StoreError. */
+  async remove(isNeeded: (key: string) => boolean): Promise<void> {
+    for (const [key, reason] of this.#due) {
+      if (isNeeded(key) || !this.#parts.rights.mayRemove(key)) continue;
+      await removeObject(this.#parts, key, reason);
+      this.#due.delete(key);
+    }
+  }
+}

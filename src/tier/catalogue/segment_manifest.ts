@@ -1,0 +1,155 @@
+/**
+ * The manifest of a stored segment: JSON, version 1, of Aiven's open-source plugin for Kafka. With manifests the store
+ * needs no separate catalogue.
+ */
+
+import { encodeUtf8 } from "../../core/bytes/bytes.ts";
+import { DecodeError } from "../../core/errors.ts";
+import type { NodeId, Uuid } from "../../core/ids.ts";
+import { parseUuid } from "../../core/bytes/uuid.ts";
+import { offsetName } from "../../log/files/file_names.ts";
+import type { EpochEntry } from "../../log/files/leader_epoch_cache.ts";
+import { ManifestFields, wholeNumber } from "./manifest_fields.ts";
+import { idOfKey, type TieredPartition } from "./object_keys.ts";
+import type { ObjectRange } from "../store/object_store.ts";
+
+/** The parts of the object of indexes, in their order; a segment without aborted transactions has no such index. */
+export const INDEX_PARTS = ["offset", "timestamp", "producerSnapshot", "leaderEpoch", "transaction"] as const;
+export type IndexPart = (typeof INDEX_PARTS)[number];
+export type IndexRanges = { readonly [Part in IndexPart]: IndexRange | null };
+
+export interface IndexRange extends ObjectRange {
+  /** The CRC-32C of the index. Kafka and older releases do not write it. */
+  readonly crc?: number;
+}
+
+/** What a leader keeps in memory of a stored segment. */
+export interface SegmentEntry {
+  readonly id: Uuid;
+  readonly baseOffset: number;
+  /** The offset behind its last record. */
+  readonly endOffset: number;
+  /** Of the batches. */
+  readonly sizeBytes: number;
+  readonly maxTimestampMs: number;
+  /** The leader epochs of its records, ascending. */
+  readonly epochs: readonly EpochEntry[];
+  /** Whether it has an index of aborted transactions. */
+  readonly hasAborted: boolean;
+  /** Whether it may be compressed or encrypted. Then its manifest must be read before its other objects. */
+  readonly isEncoded: boolean;
+}
+
+/** A stored segment, as its manifest describes it. */
+export interface TieredSegment extends SegmentEntry {
+  readonly brokerId: NodeId;
+  /** When it was copied, in Unix milliseconds. */
+  readonly copiedMs: number;
+  readonly indexes: IndexRanges;
+}
+
+/** The plugin reads in chunks; without compression and encryption only their size matters. */
+const CHUNK_BYTES = 4 * 1024 * 1024;
+/** No index is larger: it would take memory that a manifest from elsewhere must not ask for. */
+const MAX_INDEX_BYTES = 256 * 1024 * 1024;
+/** A manifest is a page of text; an object with its name that is larger is none. */
+export const MAX_MANIFEST_BYTES = 1024 * 1024;
+
+export function encodeManifest(partition: TieredPartition, segment: TieredSegment): Uint8Array {
+  const { topic, topicId, index } = partition;
+  const { sizeBytes, indexes } = segment;
+  const range = (of: ObjectRange | null) => of && { position: of.position, size: of.byteLength };
+  return encodeUtf8(JSON.stringify({
+    version: "1",
+    chunkIndex: plainChunks(sizeBytes),
+    segmentIndexes: Object.fromEntries(INDEX_PARTS.map((part) => [part, range(indexes[part])])),
+    compression: false,
+    remoteLogSegmentMetadata: {
+      remoteLogSegmentId: {
+        topicIdPartition: { topicId, topicPartition: { topic, partition: index } },
+        id: segment.id,
+      },
+      startOffset: segment.baseOffset,
+      endOffset: segment.endOffset - 1,
+      maxTimestampMs: segment.maxTimestampMs,
+      brokerId: segment.brokerId,
+      eventTimestampMs: segment.copiedMs,
+      segmentLeaderEpochs: Object.fromEntries(segment.epochs.map((one) => [one.epoch, one.startOffset])),
+      // The plugin refuses unknown fields everywhere but in this object, which it never reads.
+      indexChecksums: Object.fromEntries(INDEX_PARTS.map((part) => [part, indexes[part]?.crc])),
+    },
+  }));
+}
+
+/** The chunks of a segment that is stored as it is. */
+export function plainChunks(sizeBytes: number): object {
+  return {
+    type: "fixed",
+    originalChunkSize: CHUNK_BYTES,
+    originalFileSize: sizeBytes,
+    transformedChunkSize: CHUNK_BYTES,
+    finalTransformedChunkSize: sizeBytes % CHUNK_BYTES || CHUNK_BYTES,
+  };
+}
+
+/**
+ * Decodes the manifest of a plain segment; `encoding` translates all others to that form. With its `key`, a manifest
+ * must be that of this place, and gets the id in the key. Throws {@link DecodeError}.
+ */
+export function decodeManifest(bytes: Uint8Array, key?: string): TieredSegment {
+  const manifest = ManifestFields.parse(bytes);
+  if (manifest.value("version") !== "1") throw new DecodeError("read manifest: expected version 1");
+  if (manifest.value("compression") !== false || manifest.value("encryption") !== undefined) {
+    throw new DecodeError("read manifest: expected a segment that is neither compressed nor encrypted");
+  }
+  const metadata = manifest.fields("remoteLogSegmentMetadata");
+  const ranges = manifest.fields("segmentIndexes");
+  const checksums = new ManifestFields(metadata.value("indexChecksums") ?? {}, "indexChecksums");
+  const indexes = Object.fromEntries(
+    INDEX_PARTS.map((part) => [part, rangeIn(ranges, part, checksums)]),
+  ) as IndexRanges;
+  const epochs = Object.entries(metadata.fields("segmentLeaderEpochs").all)
+    .map(([epoch, startOffset]) => ({ epoch: wholeNumber(epoch), startOffset: wholeNumber(startOffset) }))
+    .sort((a, b) => a.epoch - b.epoch);
+  const [baseOffset, lastOffset] = [metadata.number("startOffset"), metadata.number("endOffset")];
+  if (lastOffset < baseOffset || epochs.length === 0) {
+    throw new DecodeError("read manifest: an empty segment");
+  }
+  // Retention goes by it; it is -1 for records without a timestamp, and may be huge where producers send nanoseconds.
+  const maxTimestampMs = Number(metadata.value("maxTimestampMs"));
+  if (!Number.isInteger(maxTimestampMs)) {
+    throw new DecodeError("read manifest: missing maxTimestampMs");
+  }
+  const segmentId = metadata.fields("remoteLogSegmentId");
+  if (key !== undefined) checkPlace(key, segmentId.fields("topicIdPartition"), baseOffset);
+  return {
+    id: parseUuid((key && idOfKey(key)) ?? String(segmentId.value("id"))),
+    baseOffset,
+    endOffset: lastOffset + 1,
+    sizeBytes: manifest.fields("chunkIndex").number("originalFileSize"),
+    maxTimestampMs,
+    brokerId: metadata.number("brokerId") as NodeId,
+    copiedMs: metadata.number("eventTimestampMs"),
+    epochs,
+    indexes,
+    hasAborted: indexes.transaction !== null,
+    isEncoded: manifest.value("isEncoded") === true,
+  };
+}
+
+function checkPlace(key: string, partition: ManifestFields, baseOffset: number): void {
+  const index = partition.fields("topicPartition").number("partition");
+  const place = `${String(partition.value("topicId")).slice(0, 22)}/${index}/${offsetName(baseOffset)}`;
+  if (!key.includes(place)) throw new DecodeError(`read manifest: it belongs to another segment, ${place}`);
+}
+
+function rangeIn(indexes: ManifestFields, part: IndexPart, checksums: ManifestFields): IndexRange | null {
+  if (part === "transaction" && (indexes.value(part) ?? null) === null) return null;
+  const range = indexes.fields(part);
+  const byteLength = range.number("size");
+  if (byteLength > MAX_INDEX_BYTES) {
+    throw new DecodeError(`read manifest: invalid index size of ${byteLength} bytes`);
+  }
+  const checksum = checksums.value(part) === undefined ? {} : { crc: checksums.number(part) };
+  return { position: range.number("position"), byteLength, ...checksum };
+}

@@ -1,0 +1,94 @@
+/**
+ * The summary of a partition's manifests in one object, so that a new leader need not read each of them. It may be
+ * old, or absent: the manifests decide.
+ */
+
+import { encodeUtf8 } from "../../core/bytes/bytes.ts";
+import { DecodeError } from "../../core/errors.ts";
+import type { Uuid } from "../../core/ids.ts";
+import { fieldsOfId, type History } from "../history/history.ts";
+import { ManifestFields, wholeNumber } from "./manifest_fields.ts";
+import { getIfPresent, type ObjectStore } from "../store/object_store.ts";
+import type { SegmentEntry } from "./segment_manifest.ts";
+
+export interface Summary {
+  /** The term in which it was stored. */
+  readonly term: string;
+  /** The store has had all records from this offset on. Those that it lacks, and that nobody deleted, are missing. */
+  readonly firstOffset: number;
+  /** The names of the start markers. */
+  readonly starts: readonly string[];
+  readonly segments: readonly SegmentEntry[];
+}
+
+const HAS_ABORTED = 1;
+const IS_ENCODED = 2;
+
+/** A segment is a list: id, base offset, end offset, size, largest timestamp, flags, then epochs with their starts. */
+export function encodeSummary(summary: Summary): Uint8Array {
+  const segments = summary.segments.map((one) => [
+    ...[one.id, one.baseOffset, one.endOffset, one.sizeBytes, one.maxTimestampMs],
+    (one.hasAborted ? HAS_ABORTED : 0) | (one.isEncoded ? IS_ENCODED : 0),
+    ...one.epochs.flatMap(({ epoch, startOffset }) => [epoch, startOffset]),
+  ]);
+  return encodeUtf8(JSON.stringify({ version: 1, ...summary, segments }));
+}
+
+/** Null when this history has none, and the reason when it is damaged. Throws StoreError. */
+export async function readSummary(
+  store: ObjectStore,
+  key: string,
+  history: History,
+): Promise<Summary | string | null> {
+  const bytes = await getIfPresent(store, key);
+  try {
+    const summary = bytes && decodeSummary(bytes);
+    return summary !== null && history.has(summary.term) ? summary : null;
+  } catch (error) {
+    if (!(error instanceof DecodeError)) throw error;
+    return error.message;
+  }
+}
+
+/**
+ * Whether Kafka has led the partition since its summary, by the segments that the summary lacks. Then the summary
+ * proves no loss: Kafka's retention leaves no start marker.
+ */
+export function isLedByKafka(newer: readonly SegmentEntry[]): boolean {
+  return newer.some(({ id }) => fieldsOfId(id) === null);
+}
+
+function decodeSummary(bytes: Uint8Array): Summary {
+  const fields = ManifestFields.parse(bytes);
+  const [starts, segments] = [fields.value("starts"), fields.value("segments")];
+  if (fields.value("version") !== 1 || !Array.isArray(starts) || !Array.isArray(segments)) {
+    throw new DecodeError("read summary: expected version 1, starts and segments");
+  }
+  return {
+    term: String(fields.value("term")),
+    firstOffset: fields.number("firstOffset"),
+    starts: starts.map(String),
+    segments: segments.map(entryOf),
+  };
+}
+
+function entryOf(row: unknown): SegmentEntry {
+  const isValid = Array.isArray(row) && row.length >= 8 && /^[\w-]{22}$/.test(row[0]) &&
+    Number.isInteger(row[4]);
+  if (!isValid) throw new DecodeError(`read summary: invalid segment ${String(row).slice(0, 80)}`);
+  const epochs = [];
+  for (let at = 6; at < row.length; at += 2) {
+    epochs.push({ epoch: wholeNumber(row[at]), startOffset: wholeNumber(row[at + 1]) });
+  }
+  const flags = wholeNumber(row[5]);
+  return {
+    id: row[0] as Uuid,
+    baseOffset: wholeNumber(row[1]),
+    endOffset: wholeNumber(row[2]),
+    sizeBytes: wholeNumber(row[3]),
+    maxTimestampMs: row[4],
+    epochs,
+    hasAborted: (flags & HAS_ABORTED) !== 0,
+    isEncoded: (flags & IS_ENCODED) !== 0,
+  };
+}

@@ -1,0 +1,100 @@
+/**
+ * Which of a partition's stored segments hold its records. Every leader ends its segments elsewhere, one that was
+ * deposed may still have been copying, and after an unclean election records were stored that are not the partition's
+ * any more. So segments overlap, and the epochs of their records decide: what a later leader has stored replaces what
+ * earlier ones have stored from there on.
+ */
+
+import type { KnownEpochs } from "../../log/files/leader_epoch_cache.ts";
+import type { SegmentEntry } from "./segment_manifest.ts";
+
+/** The part of a segment that counts. */
+export interface SegmentInForce<S extends SegmentEntry = SegmentEntry> {
+  readonly segment: S;
+  readonly from: number;
+  /** The offset behind the part. */
+  readonly to: number;
+}
+
+/** The epochs and the end of a leader's log. */
+export interface Lineage {
+  readonly epochs: Pick<KnownEpochs, "endOffsetFor">;
+  readonly logEndOffset: number;
+}
+
+/** Where there is no such log: every epoch may be the partition's, and ends where a later one begins. */
+export const ANY_LINEAGE: Lineage = {
+  epochs: { endOffsetFor: (epoch) => ({ epoch, endOffset: Infinity }) },
+  logEndOffset: Infinity,
+};
+
+/** The parts that count, ascending and without overlaps. */
+export function segmentsInForce<S extends SegmentEntry>(
+  stored: readonly S[],
+  lineage: Lineage,
+): SegmentInForce<S>[] {
+  const ordered = [...stored].sort((a, b) =>
+    lastEpoch(a) - lastEpoch(b) || startOf(a) - startOf(b) || b.endOffset - a.endOffset ||
+    // Records that come back after their loss was accepted count again.
+    Number(a.sizeBytes === 0) - Number(b.sizeBytes === 0)
+  );
+  const inForce: SegmentInForce<S>[] = [];
+  let covering: SegmentEntry | null = null;
+  for (const segment of ordered) {
+    const from = startOf(segment);
+    // A leader writes an offset once: a segment that it stored again, perhaps after a restart, is the same.
+    const isRepeated = covering !== null && lastEpoch(covering) === lastEpoch(segment) &&
+      segment.endOffset <= covering.endOffset;
+    const to = Math.min(segment.endOffset, endInLog(segment, lineage));
+    if (isRepeated || to <= from) continue;
+    while ((inForce.at(-1)?.from ?? -1) >= from) inForce.pop();
+    const before = inForce.at(-1);
+    if (before !== undefined && before.to > from) inForce[inForce.length - 1] = { ...before, to: from };
+    inForce.push({ segment, from, to });
+    covering = segment;
+  }
+  return inForce;
+}
+
+/** Up to where all records from `offset` on are stored; `offset` itself when the one there is not. */
+export function storedUpTo(inForce: readonly SegmentInForce[], offset: number): number {
+  let end = offset;
+  for (const { from, to } of inForce) if (from <= end && to > end) end = to;
+  return end;
+}
+
+/** The offsets from `from` on and below `to`. */
+export interface OffsetRange {
+  readonly from: number;
+  readonly to: number;
+}
+
+/** The parts of a range that no segment holds. */
+export function gapsIn(inForce: readonly SegmentInForce[], range: OffsetRange): OffsetRange[] {
+  const gaps: OffsetRange[] = [];
+  let end = range.from;
+  for (const { from, to } of [...inForce, { from: range.to, to: range.to }]) {
+    if (Math.min(from, range.to) > end) gaps.push({ from: end, to: Math.min(from, range.to) });
+    end = Math.max(end, to);
+  }
+  return gaps;
+}
+
+/** The place of the part that holds `offset`, -1 when none does. */
+export function indexOfOffset(inForce: readonly SegmentInForce[], offset: number): number {
+  return inForce.findIndex(({ from, to }) => from <= offset && offset < to);
+}
+
+/** Of records that were given up before their segment was copied, the epochs say nothing. */
+export function startOf({ baseOffset, epochs }: SegmentEntry): number {
+  return Math.max(baseOffset, epochs[0]!.startOffset);
+}
+
+export function lastEpoch({ epochs }: SegmentEntry): number {
+  return epochs.at(-1)!.epoch;
+}
+
+/** Where the records of its last epoch end in the leader's log: those behind it were lost in an unclean election. */
+function endInLog(segment: SegmentEntry, { epochs, logEndOffset }: Lineage): number {
+  return epochs.endOffsetFor(lastEpoch(segment), logEndOffset).endOffset;
+}

@@ -1,0 +1,333 @@
+/**
+ * What a store has of one partition in this history: its segments, where it begins, and what leaders have discarded. A
+ * store may list an object some time after it has taken it, and may have lost an answer, so that nothing here is final
+ * until it is listed again.
+ */
+
+import type { Uuid } from "../../core/ids.ts";
+import type { Random } from "../../platform/platform.ts";
+import {
+  type Discards,
+  encodeDiscards,
+  mergeDiscards,
+  readDiscards,
+  startOfMarkers,
+  withoutDiscarded,
+} from "../history/discards.ts";
+import { History, newObjectId, termOfKey } from "../history/history.ts";
+import { type ListedSegments, readListedSegments } from "./listed_segments.ts";
+import {
+  baseOffsetOf,
+  discardsKey,
+  INDEXES,
+  MANIFEST,
+  offsetOfStart,
+  partitionPrefix,
+  segmentKey,
+  startKey,
+  stemOf,
+  SUMMARY,
+  type TieredPartition,
+} from "./object_keys.ts";
+import { contentOf } from "../store/object_store.ts";
+import { type PartitionObjects, sortObjects } from "./partition_objects.ts";
+import { Orphans, type RemovalParts, removeObject, removeSegment } from "./removal.ts";
+import type { SegmentEntry } from "./segment_manifest.ts";
+import { encodeSummary, isLedByKafka, readSummary } from "./segment_summary.ts";
+
+export interface StoredSegmentsParts extends RemovalParts {
+  readonly random: Random;
+}
+
+/** A partial listing has at least this many known segments. With their three objects each, they fit one page. */
+const LISTED_SEGMENTS = 250;
+/** A summary lacks at most one change for this many segments, and never more than {@link MAX_UNSUMMARIZED}. */
+const SEGMENTS_PER_CHANGE = 1_000;
+const MAX_UNSUMMARIZED = 16;
+
+export class StoredSegments {
+  /** Where the partition begins by a recorded decision. */
+  start = 0;
+  /** The lowest offset that the store is known to have had; Infinity for none. */
+  firstOffset = Infinity;
+  /** Whether a summary has confirmed that offset. Otherwise earlier segments may only be listed late. */
+  isFirstOffsetCertain = false;
+  /** The segments that lack an object, as of the last listing. */
+  readonly incomplete: ListedSegments["incomplete"] = new Map();
+  /** The keys of manifests and indexes that a read has found damaged, until they are repaired or proved sound. */
+  readonly suspects = new Set<string>();
+  readonly #parts: StoredSegmentsParts;
+  readonly #partition: TieredPartition;
+  readonly #prefix: string;
+  readonly #orphans: Orphans;
+  readonly #byKey = new Map<string, SegmentEntry>();
+  readonly #starts = new Set<string>();
+  /** By the keys of their objects. */
+  readonly #notes = new Map<string, Discards>();
+  #discards: Discards = new Map();
+  #history = History.ANY;
+  #foreignTerms: ReadonlySet<string> = new Set();
+  /** The segments that count; null after a change. */
+  #counting: readonly SegmentEntry[] | null = null;
+  #isSummaryRead = false;
+  /** The changes that the stored summary lacks. */
+  #unsummarized = 0;
+
+  constructor(parts: StoredSegmentsParts, partition: TieredPartition) {
+    this.#parts = parts;
+    this.#partition = partition;
+    this.#prefix = partitionPrefix(partition);
+    this.#orphans = new Orphans(parts);
+  }
+
+  /** The segments without their discarded records. The same list until something changes. */
+  get all(): readonly SegmentEntry[] {
+    return this.#counting ??= withoutDiscarded(this.#byKey, this.#discards);
+  }
+
+  get hasDiscards(): boolean {
+    return this.#discards.size > 0;
+  }
+
+  /** Whether the history has got a term whose objects the last listing left out. */
+  get isHistoryChanged(): boolean {
+    return [...this.#foreignTerms].some((term) => this.#parts.rights.history.has(term));
+  }
+
+  /** A text that changes with the partition's objects. */
+  get version(): string {
+    const last = [...this.#byKey.keys()].reduce((last, key) => key > last ? key : last, "");
+    return [this.start, this.#byKey.size, this.#discards.size, this.incomplete.size, stemOf(last)].join("/");
+  }
+
+  /** Whether a leader has discarded an object, or some of a segment's records. */
+  isDiscarded(key: string): boolean {
+    return this.#discards.has(stemOf(key));
+  }
+
+  keyOf({ baseOffset, id }: SegmentEntry): string {
+    return segmentKey(this.#partition, baseOffset, id);
+  }
+
+  /** The segment with all its records, discarded or not. */
+  get(key: string): SegmentEntry | undefined {
+    return this.#byKey.get(key);
+  }
+
+  /** The id for a new object. */
+  newId(lastCrc = 0): Uuid {
+    return newObjectId({ term: this.#parts.rights.history.current, lastCrc }, this.#parts.random);
+  }
+
+  add(segment: SegmentEntry): void {
+    const key = this.keyOf(segment);
+    this.#byKey.set(key, segment);
+    this.incomplete.delete(key);
+    this.suspects.delete(key + INDEXES);
+    this.#onChanged();
+  }
+
+  /**
+   * Lists the objects of the newest segments, and of all that have records from `offset` on. The summary stands for the
+   * others. Offset 0 lists everything, and finds orphans. Throws StoreError.
+   */
+  async list(offset: number): Promise<void> {
+    this.#followHistory();
+    if (!this.#isSummaryRead) await this.#readSummary();
+    const known = new Map(this.#byKey);
+    const after = this.#keyBefore(offset);
+    const { store, rights } = this.#parts;
+    const listed = await store.list(this.#prefix, offset === 0 ? {} : { after });
+    const objects = sortObjects(listed.filter(({ key }) => key > after), rights.history);
+    await this.#readDecisions(objects);
+    const inRange = new Map([...known].filter(([key]) => key > after));
+    const found = await readListedSegments(objects.segments, inRange, {
+      ...this.#parts,
+      start: this.start,
+      suspects: this.suspects,
+    });
+    // Segments that were copied or removed meanwhile stay as they are.
+    for (const key of inRange.keys()) {
+      if (!found.segments.has(key) && this.#byKey.delete(key)) this.#onChanged();
+    }
+    const news = [...found.segments].filter(([key]) => !known.has(key));
+    for (const [key, segment] of news) {
+      this.#byKey.set(key, segment);
+      this.#onChanged();
+    }
+    if (this.isFirstOffsetCertain && isLedByKafka(news.map(([, segment]) => segment))) {
+      this.isFirstOffsetCertain = false;
+      this.firstOffset = Infinity;
+      return await this.list(0);
+    }
+    for (const key of this.incomplete.keys()) if (key > after) this.incomplete.delete(key);
+    for (const [key, parts] of found.incomplete) {
+      if (this.#byKey.has(key) && !found.segments.has(key)) continue;
+      this.incomplete.set(key, parts);
+      if (!this.isDiscarded(key)) this.noteFirst(baseOffsetOf(key));
+    }
+    for (const key of this.suspects) if (key.endsWith(MANIFEST)) this.suspects.delete(key);
+    this.#foreignTerms = new Set(objects.foreign.map(termOfKey));
+    if (offset === 0) this.#orphans.onListed(this.#orphansIn(objects));
+  }
+
+  /** Forgets everything when the history has lost a term: a node that only reads follows each writer. */
+  #followHistory(): void {
+    const [before, { history }] = [this.#history, this.#parts.rights];
+    this.#history = history;
+    if (history.continues(before)) return;
+    for (const known of [this.#byKey, this.#starts, this.#notes, this.incomplete]) known.clear();
+    this.#discards = new Map();
+    this.#counting = null;
+    this.firstOffset = Infinity;
+    this.isFirstOffsetCertain = this.#isSummaryRead = false;
+  }
+
+  /** Notes that the store has records from `offset` on. */
+  noteFirst(offset: number): void {
+    this.firstOffset = Math.min(this.firstOffset, offset);
+  }
+
+  #keyBefore(offset: number): string {
+    if (offset === 0 || this.#byKey.size <= LISTED_SEGMENTS) return this.#prefix;
+    const ordered = [...this.#byKey].sort(([, a], [, b]) => a.baseOffset - b.baseOffset);
+    const newest = ordered.length - LISTED_SEGMENTS;
+    const [key] = ordered.find(([, { endOffset }], at) => at >= newest || endOffset > offset)!;
+    // All copies of a segment begin with the same digits.
+    return key.slice(0, -23);
+  }
+
+  async #readSummary(): Promise<void> {
+    const { store, rights, logger } = this.#parts;
+    const key = this.#prefix + SUMMARY;
+    const summary = await readSummary(store, key, rights.history);
+    this.#isSummaryRead = true;
+    if (summary === null) return;
+    if (typeof summary === "string") {
+      return logger.warn("a summary in remote storage is damaged; reading the manifests instead", {
+        key,
+        reason: summary,
+      });
+    }
+    for (const segment of summary.segments) this.#byKey.set(this.keyOf(segment), segment);
+    for (const name of summary.starts) this.#starts.add(this.#prefix + name);
+    this.#counting = null;
+    this.firstOffset = summary.firstOffset;
+    this.isFirstOffsetCertain = true;
+  }
+
+  /** Stores the summary if it lacks too many changes. Throws StoreError. */
+  async summarize(): Promise<void> {
+    const { store, rights } = this.#parts;
+    const changes = this.#unsummarized;
+    const allowed = Math.min(Math.floor(this.#byKey.size / SEGMENTS_PER_CHANGE), MAX_UNSUMMARIZED);
+    if (changes <= allowed || this.firstOffset === Infinity) return;
+    const summary = encodeSummary({
+      term: rights.history.current,
+      firstOffset: this.firstOffset,
+      starts: [...this.#starts].filter((key) => !this.#isObsolete(key)).map((key) =>
+        key.slice(this.#prefix.length)
+      ),
+      segments: [...this.#byKey.values()],
+    });
+    await store.put(this.#prefix + SUMMARY, contentOf(summary));
+    this.#unsummarized -= changes;
+  }
+
+  async #readDecisions({ starts, discards }: PartitionObjects): Promise<void> {
+    const unread = discards.filter(({ key }) => !this.#notes.has(key));
+    for (const object of unread) this.#note(object.key, await readDiscards(this.#parts.store, object));
+    for (const key of starts) this.#starts.add(key);
+    this.start = startOfMarkers(this.#starts, this.#discards);
+  }
+
+  #note(key: string, discards: Discards): void {
+    this.#notes.set(key, discards);
+    this.#discards = mergeDiscards(this.#notes.values());
+    this.start = startOfMarkers(this.#starts, this.#discards);
+    this.#counting = null;
+  }
+
+  #onChanged(): void {
+    this.#counting = null;
+    this.#unsummarized++;
+  }
+
+  /** The objects of a full listing that no segment needs, with the reasons. */
+  #orphansIn({ segments, starts, discards, foreign, others }: PartitionObjects): Map<string, string> {
+    const reasons = new Map<string, string>();
+    for (const key of others) reasons.set(key, "it is an unfinished upload or an unknown object");
+    for (const key of foreign) reasons.set(key, "it was written by a replaced cluster");
+    for (const [segment, objects] of segments) {
+      if (this.#byKey.has(segment)) continue;
+      for (const { key } of Object.values(objects)) {
+        reasons.set(
+          key,
+          "its segment is incomplete, and its records were deleted or exist in another segment",
+        );
+      }
+    }
+    const stems = new Set([...segments.keys(), ...starts].map(stemOf));
+    for (const { key } of discards) {
+      const isUsed = [...this.#notes.get(key)!.keys()].some((stem) => stems.has(stem));
+      if (!isUsed) reasons.set(key, "all objects that it marks as discarded are deleted");
+    }
+    return reasons;
+  }
+
+  /**
+   * Removes earlier start markers and, unless `keepsOrphans`, the objects that no segment needs. Throws StoreError.
+   */
+  async removeNeedless({ keepsOrphans }: { readonly keepsOrphans: boolean }): Promise<void> {
+    for (const key of this.#starts) {
+      if (!this.#isObsolete(key) || !this.#parts.rights.mayRemove(key)) continue;
+      await removeObject(this.#parts, key, `the partition begins at offset ${this.start}`);
+      this.#starts.delete(key);
+    }
+    if (!keepsOrphans) await this.#orphans.remove((key) => this.#byKey.has(this.#prefix + stemOf(key)));
+  }
+
+  #isObsolete(marker: string): boolean {
+    return (offsetOfStart(marker) ?? 0) < this.start || this.isDiscarded(marker);
+  }
+
+  /** Raises the start offset, for this leader and all later ones. Throws StoreError. */
+  async raiseStart(offset: number): Promise<void> {
+    if (offset > this.start) await this.#mark(offset);
+  }
+
+  /** Has the partition begin at `offset`, for this leader and all later ones. Throws StoreError. */
+  async lowerStart(offset: number): Promise<void> {
+    await this.#mark(offset);
+    const higher = [...this.#starts].filter((key) => (offsetOfStart(key) ?? 0) > offset);
+    await this.discard(new Map(higher.map((key) => [stemOf(key), 0])));
+  }
+
+  async #mark(offset: number): Promise<void> {
+    const key = startKey(this.#partition, offset, this.newId());
+    await this.#parts.store.put(key, contentOf(new Uint8Array(0)));
+    this.#starts.add(key);
+    this.start = Math.max(this.start, offset);
+    this.#unsummarized++;
+  }
+
+  /** Records that objects do not count, for all who read the store. Throws StoreError. */
+  async discard(discards: Discards): Promise<void> {
+    const key = discardsKey(this.#partition, this.newId());
+    await this.#parts.store.put(key, contentOf(encodeDiscards(discards)));
+    this.#note(key, discards);
+    this.#unsummarized++;
+  }
+
+  /** Removes the segments before the start offset. Throws StoreError. */
+  async removeExpired(): Promise<void> {
+    for (const [key, { endOffset }] of this.#byKey) {
+      if (endOffset > this.start || !this.#parts.rights.mayRemove(key)) continue;
+      const reason = `the records before offset ${this.start} were deleted by retention or by a request`;
+      await removeSegment(this.#parts, key, reason);
+      this.#byKey.delete(key);
+      this.incomplete.delete(key);
+      this.#onChanged();
+    }
+  }
+}

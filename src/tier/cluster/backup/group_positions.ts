@@ -1,0 +1,40 @@
+/** The committed offsets of a coordinator as the batches of `__consumer_offsets` that would restore them. */
+
+import { ByteWriter } from "../../../core/bytes/bytes.ts";
+import { offsetCommitRecord } from "../../../coordinator/group/records.ts";
+import { encodeGroupRecord } from "../../../broker/groups/group_records.ts";
+import type { GroupRunner } from "../../../broker/groups/group_runner.ts";
+import type { Platform } from "../../../platform/platform.ts";
+import { BatchBuilder } from "../../../records/batch_builder.ts";
+
+/** A batch is closed at about this size: `max.message.bytes` may not be much larger. */
+const BATCH_BYTES = 256 * 1024;
+
+/** Groups that change meanwhile are there as before or after; each of their offsets was committed. */
+export async function encodePositions(
+  { shard }: Pick<GroupRunner, "shard">,
+  { clock, timers }: Pick<Platform, "clock" | "timers">,
+): Promise<Uint8Array> {
+  const batches = new ByteWriter(1024);
+  const builder = new BatchBuilder();
+  let baseOffset = 0;
+  const close = () => {
+    if (builder.count === 0) return;
+    batches.writeRaw(builder.build());
+    baseOffset += builder.count;
+    builder.reset({ baseOffset });
+  };
+  for (const [group, topics] of shard.committed()) {
+    for (const [topic, partitions] of topics) {
+      for (const [partition, value] of partitions) {
+        const record = encodeGroupRecord(offsetCommitRecord({ group, topic, partition }, value));
+        builder.append({ timestamp: clock.wallMs(), ...record });
+      }
+      if (builder.uncompressedBytes < BATCH_BYTES) continue;
+      close();
+      await timers.yield();
+    }
+  }
+  close();
+  return batches.toBytes();
+}

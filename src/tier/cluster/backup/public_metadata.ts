@@ -1,0 +1,39 @@
+/**
+ * The metadata without what nobody may learn who can only read a bucket. Passwords in configs are of nodes that a
+ * rebuilt cluster does not have, and delegation tokens end by themselves; both are left out. Of users there are the
+ * salted hashes (SCRAM), without which no client could log in to a rebuilt cluster.
+ */
+
+import { baseName } from "../../../config/listeners/listener_prefix.ts";
+import { brokerTable, definitionIn } from "../../../config/table.ts";
+import { ConfigResourceType, type MetadataImage } from "../../../metadata/image.ts";
+import { snapshotRecords } from "../../../metadata/replay/image_snapshot.ts";
+import type { MetadataRecordDraft } from "../../../metadata/record_codec.ts";
+
+export function* publicRecords(image: MetadataImage): Generator<MetadataRecordDraft> {
+  for (const record of snapshotRecords(image)) if (!isSecret(record)) yield record;
+}
+
+/** A config of brokers that the table does not have could be anything, so it counts as a secret. */
+function isSecret({ type, data }: MetadataRecordDraft): boolean {
+  if (type === "DelegationTokenRecord") return true;
+  if (type !== "ConfigRecord" || data.resourceType !== ConfigResourceType.BROKER) return false;
+  const definition = definitionIn(brokerTable, baseName(data.name));
+  return definition === undefined || definition.type === "password";
+}
+
+/** Whether `after` has something else than `before` that is worth a copy: more than the position in the log. */
+export function isChanged(before: MetadataImage | null, after: MetadataImage): boolean {
+  return before === null || PARTS.some((part) => before[part] !== after[part]) ||
+    before.topics.byId !== after.topics.byId;
+}
+
+const PARTS = [
+  "features",
+  "brokers",
+  "configs",
+  "clientQuotas",
+  "nextProducerId",
+  "acls",
+  "scramCredentials",
+] as const;

@@ -1,0 +1,151 @@
+/**
+ * Copies to the store what a lost cluster is rebuilt from besides its segments: the metadata, by the live broker with
+ * the lowest id; the positions of groups, by their coordinators; the schemas and where partitions end, by their leaders.
+ * The ends show later what was lost. Nobody waits for it. What fails is tried again at the next turn.
+ */
+
+import type { Broker } from "../../../broker/broker.ts";
+import type { GroupRunner } from "../../../broker/groups/group_runner.ts";
+import type { BrokerConfig } from "../../../config/broker_config.ts";
+import { messageOf } from "../../../core/errors.ts";
+import type { Logger } from "../../../core/logger.ts";
+import { isAlive, type MetadataImage } from "../../../metadata/image.ts";
+import type { Platform, Timer } from "../../../platform/platform.ts";
+import { encodeSnapshot } from "../../../quorum/snapshots/snapshot_image.ts";
+import { SCHEMAS_TOPIC } from "../../../registry/topic.ts";
+import { encodeCheckpoint } from "../../../log/files/checkpoint_file.ts";
+import { endsFolder, metadataFolder, positionsFolder, schemasFolder } from "../../backup/backup_keys.ts";
+import { StoredVersions } from "../../backup/stored_versions.ts";
+import type { StoreRights } from "../../history/store_rights.ts";
+import { contentOf, type ObjectStore, StoreError } from "../../store/object_store.ts";
+import { encodePositions } from "./group_positions.ts";
+import { isChanged, publicRecords } from "./public_metadata.ts";
+import { readWholeLog } from "./whole_log.ts";
+
+export interface StoreBackupParts {
+  readonly nodeId: number;
+  readonly clusterId: string;
+  readonly broker: Pick<Broker, "image" | "groups" | "partitions">;
+  readonly store: ObjectStore;
+  readonly rights: StoreRights;
+  readonly platform: Pick<Platform, "clock" | "timers">;
+  readonly config: BrokerConfig;
+  readonly logger: Logger;
+}
+
+/** How far the log of a coordinator was copied. */
+interface CopiedPositions {
+  readonly versions: StoredVersions;
+  endOffset: number;
+}
+
+export class StoreBackup {
+  readonly #parts: StoreBackupParts;
+  readonly #metadata: StoredVersions;
+  #copied: MetadataImage | null = null;
+  readonly #schemas: StoredVersions;
+  #schemasEnd = 0;
+  readonly #positions = new WeakMap<GroupRunner, CopiedPositions>();
+  #ends = "";
+  /** Why the last copy failed; null when it did not. */
+  #reason: string | null = null;
+  #timer: Timer;
+  #isStopped = false;
+
+  constructor(parts: StoreBackupParts) {
+    this.#parts = parts;
+    this.#metadata = new StoredVersions(parts, metadataFolder(parts.clusterId));
+    this.#schemas = new StoredVersions(parts, schemasFolder(parts.clusterId));
+    this.#timer = this.#copyLater();
+  }
+
+  stop(): void {
+    this.#isStopped = true;
+    this.#timer.cancel();
+  }
+
+  #copyLater(): Timer {
+    const { platform: { timers }, config } = this.#parts;
+    return timers.after(config.get("remote.storage.backup.interval.ms"), () => {
+      void this.#copy().finally(() => {
+        if (!this.#isStopped) this.#timer = this.#copyLater();
+      });
+    });
+  }
+
+  async #copy(): Promise<void> {
+    const { logger, broker, rights } = this.#parts;
+    try {
+      await rights.confirm();
+      await this.#copyMetadata();
+      for (const coordinator of [...broker.groups.shards]) {
+        if (!this.#isStopped) await this.#copyPositions(coordinator);
+      }
+      await this.#copySchemas();
+      await this.#copyEnds();
+      if (this.#reason !== null) {
+        logger.info("the backup of metadata and group offsets to remote storage works again");
+      }
+      this.#reason = null;
+    } catch (error) {
+      if (!(error instanceof StoreError)) throw error;
+      const reason = messageOf(error);
+      if (reason !== this.#reason) {
+        logger.warn("failed to back up metadata and group offsets to remote storage", { reason });
+      }
+      this.#reason = reason;
+    }
+  }
+
+  async #copyMetadata(): Promise<void> {
+    const { nodeId, platform, broker: { image } } = this.#parts;
+    const writer = [...image.brokers.keys()].find((id) => isAlive(image, id));
+    if (writer !== nodeId || !isChanged(this.#copied, image)) return;
+    const bytes = await encodeSnapshot(image, platform, { records: publicRecords(image), control: [] });
+    await this.#metadata.put({ epoch: image.epoch, offset: image.offset + 1 }, bytes);
+    this.#copied = image;
+  }
+
+  /** The log is copied up to where all transactions have ended: nobody could end them in another cluster. */
+  async #copySchemas(): Promise<void> {
+    const { broker, platform } = this.#parts;
+    const found = [...broker.partitions()].find(({ topic, isLeader }) => topic === SCHEMAS_TOPIC && isLeader);
+    if (found === undefined || found.lastStableOffset === this.#schemasEnd) return;
+    const { log, leaderEpoch, lastStableOffset } = found;
+    await this.#schemas.put(
+      { epoch: leaderEpoch, offset: lastStableOffset },
+      await readWholeLog(log, lastStableOffset, platform),
+    );
+    this.#schemasEnd = lastStableOffset;
+  }
+
+  /** In the form of Kafka's `replication-offset-checkpoint`, with the ids of topics, whose names may come again. */
+  async #copyEnds(): Promise<void> {
+    const { nodeId, clusterId, store, broker } = this.#parts;
+    // A broker that stops has given up its partitions, and would say that there were none.
+    if (this.#isStopped) return;
+    const led = [...broker.partitions()].filter(({ isLeader }) => isLeader);
+    const ends = led.map(({ topicId, index, log }) => `${topicId} ${index} ${log.highWatermark}`);
+    if (ends.join() === this.#ends) return;
+    await store.put(`${endsFolder(clusterId)}${nodeId}`, contentOf(encodeCheckpoint(ends)));
+    this.#ends = ends.join();
+  }
+
+  /** The positions change only with the log that they are in. */
+  async #copyPositions(coordinator: GroupRunner): Promise<void> {
+    const { partition, isLoaded } = coordinator;
+    const { clusterId, platform } = this.#parts;
+    const endOffset = partition.log.logEndOffset;
+    let copied = this.#positions.get(coordinator);
+    if (copied === undefined) {
+      const versions = new StoredVersions(this.#parts, positionsFolder(clusterId, partition.index));
+      this.#positions.set(coordinator, copied = { versions, endOffset: 0 });
+    }
+    if (!isLoaded || endOffset === copied.endOffset) return;
+    const bytes = await encodePositions(coordinator, platform);
+    // Groups may have been unloaded meanwhile.
+    if (this.#isStopped || !coordinator.isLoaded) return;
+    await copied.versions.put({ epoch: partition.state.leaderEpoch, offset: endOffset }, bytes);
+    copied.endOffset = endOffset;
+  }
+}

@@ -1,0 +1,22 @@
+/** A whole log in memory, for small ones that are compacted. */
+
+import { replayLog } from "../../../broker/coordination/log_replay.ts";
+import { ByteWriter } from "../../../core/bytes/bytes.ts";
+import { messageOf } from "../../../core/errors.ts";
+import { type Loop, runSteps } from "../../../core/work/runner.ts";
+import type { PartitionLog } from "../../../log/partition_log.ts";
+import { StoreError } from "../../store/object_store.ts";
+
+/** All batches below `endOffset`. Throws StoreError when they cannot be read, because the log moves or its disk fails. */
+export async function readWholeLog(log: PartitionLog, endOffset: number, loop: Loop): Promise<Uint8Array> {
+  const bytes = new ByteWriter(1024);
+  const steps = replayLog(log, (batch) => {
+    if (batch.nextOffset <= endOffset) bytes.writeRaw(batch.bytes.subarray(batch.at, batch.nextAt));
+  });
+  try {
+    await runSteps(steps, { loop, what: "tier: back up" });
+  } catch (error) {
+    throw new StoreError(`back up ${log.name}: ${messageOf(error)}`);
+  }
+  return bytes.toBytes();
+}

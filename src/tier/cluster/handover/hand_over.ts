@@ -1,0 +1,220 @@
+/**
+ * Prepares the directories of a stopped node for Apache Kafka, so that it finds the records in remote storage. Kafka
+ * needs two things that Sluice does not keep: the catalogue of segments, and checkpoints that reach back to the first
+ * stored record. Nothing is removed, and everything is checked before anything is written.
+ */
+
+import { asksForTiering } from "../../../config/changes/tiered_topic.ts";
+import { UsageError } from "../../../core/errors.ts";
+import { readOffsetCheckpoint, writeOffsetCheckpoint } from "../../../log/files/checkpoint_file.ts";
+import {
+  CLEAN_SHUTDOWN_MARKER,
+  LEADER_EPOCH_CHECKPOINT,
+  LOG_START_OFFSET_CHECKPOINT,
+  partitionDirectoryName,
+} from "../../../log/files/file_names.ts";
+import { LeaderEpochCache } from "../../../log/files/leader_epoch_cache.ts";
+import type { LogManager } from "../../../log/log_manager.ts";
+import type { PartitionLog } from "../../../log/partition_log.ts";
+import { readSlice } from "../../../log/read/read_slice.ts";
+import { type MetadataImage, topicConfigs, type TopicImage } from "../../../metadata/image.ts";
+import { storeUseOf } from "../../../metadata/store_use.ts";
+import type { Disk } from "../../../platform/disk.ts";
+import type { Platform } from "../../../platform/platform.ts";
+import { batches } from "../../../records/batch.ts";
+import { BatchBuilder } from "../../../records/batch_builder.ts";
+import { recordsOf } from "../../../records/record.ts";
+import { History } from "../../history/history.ts";
+import { CLUSTERS } from "../../store/marked_store.ts";
+import { INDEXES, segmentKey, topicFolder } from "../../catalogue/object_keys.ts";
+import { hasObject, type ObjectStore } from "../../store/object_store.ts";
+import { missingIn, readStoredTopic, type StoredPartition } from "../../stored_partition.ts";
+import { commitAppend, openStoppedLogs } from "../../../data_dir/stopped_logs.ts";
+import { readStoppedImage } from "../../../data_dir/stopped_metadata.ts";
+import { CATALOGUE_TOPIC, cataloguePartitionOf, SegmentCatalogue } from "./segment_catalogue.ts";
+
+/** A stopped node. */
+export interface Handover {
+  /** All its directories, which the caller has locked. */
+  readonly directories: readonly string[];
+  readonly store: ObjectStore;
+}
+
+/** A partition with stored segments, and its log. */
+interface Place {
+  readonly stored: StoredPartition;
+  readonly log: PartitionLog;
+  /** The log directory that holds the log. */
+  readonly directory: string;
+}
+
+/** A batch of so many records of the catalogue stays far below `max.message.bytes`. */
+const RECORDS_PER_BATCH = 100;
+
+/**
+ * Resolves with the partitions that have stored segments. It may be repeated. Throws {@link UsageError} when the node
+ * cannot be handed over, `StoreError`, `DiskError` and `DecodeError`.
+ */
+export async function handOver(node: Handover, platform: Platform): Promise<StoredPartition[]> {
+  const image = await readStoppedImage(platform, node.directories);
+  const catalogueTopic = await checkCluster(image, node.store);
+  const partitions = await readStore(image, node.store);
+  const logs = await openLogs(node.directories, platform);
+  let places: Place[];
+  try {
+    places = partitions.filter(({ inForce }) => inForce.length > 0).map((stored) => placeOf(stored, logs));
+    await updateCatalogue(catalogueTopic, partitions, logs);
+  } finally {
+    await logs.close({ brokerEpoch: logs.previousBrokerEpoch });
+  }
+  for (const { offline } of logs.logs()) if (offline !== null) throw offline;
+  // After the logs are closed, which writes these files as Sluice needs them.
+  await extendCheckpoints(places, platform.disk);
+  return places.map(({ stored }) => stored);
+}
+
+/** Resolves with the topic of the catalogue. */
+async function checkCluster(image: MetadataImage, store: ObjectStore): Promise<TopicImage> {
+  if (image.brokers.size > 1) {
+    throw new UsageError(
+      `the cluster has brokers ${[...image.brokers.keys()].join(", ")}; expected a single node. Remove ` +
+        'the others with "sluice cluster remove", or those on this machine by starting with --cores 1',
+    );
+  }
+  if (!await hasObject(store, CLUSTERS + image.clusterId)) {
+    throw new UsageError(
+      `the remote storage has no marker of cluster ${image.clusterId}; expected the remote.storage.url of ` +
+        "that cluster",
+    );
+  }
+  const topic = image.topics.byName.get(CATALOGUE_TOPIC);
+  if (topic !== undefined) return topic;
+  throw new UsageError(
+    `missing topic ${CATALOGUE_TOPIC}, where Kafka lists remote segments. Start the node, run\n` +
+      `  sluice topic create ${CATALOGUE_TOPIC} --partitions 50 -c retention.ms=-1\n` +
+      "and stop it again",
+  );
+}
+
+async function readStore(image: MetadataImage, store: ObjectStore): Promise<StoredPartition[]> {
+  const partitions: StoredPartition[] = [];
+  const history = new History(storeUseOf(image).terms);
+  for (const { name, id } of image.topics.byName.values()) {
+    if (!asksForTiering(topicConfigs(image, name))) continue;
+    for (const stored of await readStoredTopic(store, topicFolder({ topic: name, topicId: id }), history)) {
+      // Such a segment would be taken for deleted.
+      const [fault] = stored.faults;
+      if (fault !== undefined) throw new UsageError(`${fault.join(": ")}; expected readable segments`);
+      const [lacking] = stored.inForce.map(({ segment }) =>
+        segmentKey(stored, segment.baseOffset, segment.id)
+      )
+        .filter((key) => stored.objects.segments.get(key)?.[INDEXES] === undefined);
+      if (lacking !== undefined) {
+        throw new UsageError(
+          `${lacking}${INDEXES} is missing: start the node to rebuild it, then stop the node`,
+        );
+      }
+      partitions.push(stored);
+    }
+  }
+  return partitions;
+}
+
+/** Only a clean stop leaves logs that need no recovery. A directory with nothing but metadata has no such marker. */
+function openLogs(directories: readonly string[], platform: Platform): Promise<LogManager> {
+  const clean = directories.filter((path) => platform.disk.exists(`${path}/${CLEAN_SHUTDOWN_MARKER}`));
+  if (clean.length === 0) {
+    throw new UsageError("the node has not stopped cleanly: start it, and stop it again");
+  }
+  return openStoppedLogs(platform, clean);
+}
+
+function logOf(logs: LogManager, topic: string, index: number): PartitionLog {
+  const log = logs.get(topic, index);
+  if (log !== undefined) return log;
+  const name = partitionDirectoryName(topic, index);
+  throw new UsageError(
+    `${name} was not found in these directories; expected all of log.dirs, after a clean shutdown`,
+  );
+}
+
+/** Kafka's consumers could not pass a gap. */
+function placeOf(stored: StoredPartition, logs: LogManager): Place {
+  const log = logOf(logs, stored.topic, stored.index);
+  const beforeLog = { from: stored.endOffset, to: log.logStartOffset };
+  const gap = [...missingIn(stored), beforeLog].find(({ from, to }) => from < to);
+  if (gap === undefined) return { stored, log, directory: logs.directoryOf(log) };
+  throw new UsageError(
+    `offsets ${gap.from} to ${gap.to - 1} of ${log.name} are missing from both remote storage and the ` +
+      'disk. Run "sluice log verify" for details, or "sluice topic trim" to delete the records before ' +
+      `${gap.to}`,
+  );
+}
+
+async function updateCatalogue(
+  { name, partitions: { length: count } }: TopicImage,
+  partitions: readonly StoredPartition[],
+  logs: LogManager,
+): Promise<void> {
+  const shares = [...Map.groupBy(partitions, (stored) => cataloguePartitionOf(stored, count))]
+    .map(([index, share]) => ({ log: logOf(logs, name, index), share }));
+  for (const { log, share } of shares) {
+    const catalogue = await readCatalogue(log);
+    append(log, share.flatMap((stored) => catalogue.changesFor(stored)));
+  }
+}
+
+async function readCatalogue(log: PartitionLog): Promise<SegmentCatalogue> {
+  const catalogue = new SegmentCatalogue();
+  for (let offset = log.logStartOffset; offset < log.logEndOffset;) {
+    const bytes = await readSlice(log, offset, log.logEndOffset);
+    if (bytes.length === 0) break;
+    for (const batch of batches(bytes)) {
+      for (const { value } of recordsOf(batch)) if (value !== null) catalogue.replay(value);
+      offset = batch.nextOffset;
+    }
+  }
+  return catalogue;
+}
+
+function append(log: PartitionLog, values: readonly Uint8Array[]): void {
+  const timestamp = log.context.clock.wallMs();
+  const leaderEpoch = Math.max(0, log.epochs.latestEpoch);
+  for (let at = 0; at < values.length; at += RECORDS_PER_BATCH) {
+    const batch = new BatchBuilder();
+    for (const value of values.slice(at, at + RECORDS_PER_BATCH)) {
+      batch.append({ timestamp, key: null, value });
+    }
+    commitAppend(log, log.append(batch.build(), { leaderEpoch, origin: "coordinator" }));
+  }
+}
+
+/** For Kafka a log begins with its first stored record, and it finds a segment by the leader epoch of an offset. */
+async function extendCheckpoints(places: readonly Place[], disk: Disk): Promise<void> {
+  const longer = places.filter(({ stored, log }) => stored.startOffset < log.logStartOffset);
+  for (const place of longer) {
+    await disk.writeFileAtomic(
+      `${place.log.directory}/${LEADER_EPOCH_CHECKPOINT}`,
+      allEpochs(place).encode(),
+    );
+  }
+  for (const [directory, inside] of Map.groupBy(longer, ({ directory }) => directory)) {
+    const path = `${directory}/${LOG_START_OFFSET_CHECKPOINT}`;
+    const starts = readOffsetCheckpoint(disk, path);
+    for (const { log, stored } of inside) starts.set(log.name, stored.startOffset);
+    await writeOffsetCheckpoint(disk, path, starts);
+  }
+}
+
+/** The epochs of the stored records, then those of the log. */
+function allEpochs({ stored, log }: Place): LeaderEpochCache {
+  const epochs = new LeaderEpochCache();
+  for (const { segment, to } of stored.inForce) {
+    for (const { epoch, startOffset } of segment.epochs) {
+      if (startOffset < Math.min(to, log.logStartOffset)) epochs.assign(epoch, startOffset);
+    }
+  }
+  for (const { epoch, startOffset } of log.epochs.entries) epochs.assign(epoch, startOffset);
+  epochs.truncateFromStart(stored.startOffset);
+  return epochs;
+}

@@ -1,0 +1,131 @@
+/**
+ * Kafka's catalogue of stored segments, the topic `__remote_log_metadata` (KIP-405). Sluice goes by the manifests in the
+ * store and leaves this topic alone, so Kafka has to be told what has changed before it takes over.
+ */
+
+import { partitionOfKey } from "../../../client/partitioner.ts";
+import { ByteReader, ByteWriter } from "../../../core/bytes/bytes.ts";
+import { writeUuid } from "../../../core/bytes/uuid.ts";
+import { codecOf } from "../../../protocol/codec.ts";
+import { encodeFramed, readFrame } from "../../../protocol/framed_record.ts";
+import {
+  type RemoteLogSegmentMetadataRecord,
+  remoteLogSegmentMetadataRecord,
+  remoteLogSegmentMetadataUpdateRecord,
+} from "../../../protocol/records/storage.ts";
+import type { Encodable, Message } from "../../../protocol/schema.ts";
+import type { TieredPartition } from "../../catalogue/object_keys.ts";
+import type { TieredSegment } from "../../catalogue/segment_manifest.ts";
+import type { StoredPartition } from "../../stored_partition.ts";
+
+export const CATALOGUE_TOPIC = "__remote_log_metadata";
+
+/** A segment passes through these states in this order. Kafka reads only those that are COPY_FINISHED. */
+const State = { COPY_STARTED: 0, COPY_FINISHED: 1, DELETE_STARTED: 2, DELETE_FINISHED: 3 } as const;
+
+/** The records about segments, by their type. Type 2, the deletion of a partition, is of no concern here. */
+const RECORD_TYPES: readonly Message[] = [
+  remoteLogSegmentMetadataRecord,
+  remoteLogSegmentMetadataUpdateRecord,
+];
+
+type SegmentId = RemoteLogSegmentMetadataRecord["remoteLogSegmentId"];
+
+/** The fields that both types of record have. */
+type SegmentEvent = Pick<
+  RemoteLogSegmentMetadataRecord,
+  "remoteLogSegmentId" | "brokerId" | "eventTimestampMs" | "remoteLogSegmentState"
+>;
+
+/** Which of `count` partitions of the catalogue has the segments of a partition. */
+export function cataloguePartitionOf({ topicId, index }: TieredPartition, count: number): number {
+  const id = new Uint8Array(16);
+  writeUuid(topicId, id);
+  const words = new ByteReader(id);
+  // Java's hash of a long, and its Objects.hash of the lower half, the upper half and the index.
+  const [upper, lower] = [words.readInt32() ^ words.readInt32(), words.readInt32() ^ words.readInt32()];
+  const key = new ByteWriter(4);
+  key.writeInt32([lower, upper, index].reduce((hash, part) => (Math.imul(hash, 31) + part) | 0, 1));
+  return partitionOfKey(key.written, count);
+}
+
+/** What the records of the catalogue say. */
+export class SegmentCatalogue {
+  /** The last event of each segment by its id, for each partition by `TOPICID/INDEX`. */
+  readonly #partitions = new Map<string, Map<string, SegmentEvent>>();
+
+  /** Takes the value of the next record. Throws DecodeError. */
+  replay(value: Uint8Array): void {
+    const reader = new ByteReader(value);
+    const { apiKey, version } = readFrame(reader);
+    const message = RECORD_TYPES[apiKey];
+    if (message === undefined || version !== 0) return;
+    const event = codecOf(message, version).decode(reader) as unknown as SegmentEvent;
+    const { topicIdPartition: { id: topicId, partition }, id } = event.remoteLogSegmentId;
+    this.#eventsOf(topicId, partition).set(id, event);
+  }
+
+  /** The values of the records after which the catalogue has the segments of a partition as its store has them. */
+  changesFor(stored: StoredPartition): Uint8Array[] {
+    const known = this.#eventsOf(stored.topicId, stored.index);
+    const present = new Set<string>([...stored.segments.values()].map(({ id }) => id));
+    const values: Uint8Array[] = [];
+    for (const [id, event] of known) {
+      if (present.has(id)) continue;
+      for (const state of [State.DELETE_STARTED, State.DELETE_FINISHED]) {
+        if (event.remoteLogSegmentState < state) values.push(encodeUpdate(event, state));
+      }
+    }
+    for (const { segment } of stored.inForce) {
+      const started = startRecord(stored, segment);
+      const state = known.get(segment.id)?.remoteLogSegmentState ?? null;
+      if (state === null) values.push(encode(remoteLogSegmentMetadataRecord, started));
+      if (state === null || state === State.COPY_STARTED) {
+        values.push(encodeUpdate(started, State.COPY_FINISHED));
+      }
+    }
+    return values;
+  }
+
+  #eventsOf(topicId: string, index: number): Map<string, SegmentEvent> {
+    const key = `${topicId}/${index}`;
+    const events = this.#partitions.get(key) ?? new Map();
+    this.#partitions.set(key, events);
+    return events;
+  }
+}
+
+function startRecord(
+  { topic, topicId, index }: TieredPartition,
+  segment: TieredSegment,
+): RemoteLogSegmentMetadataRecord {
+  const id: SegmentId = { topicIdPartition: { name: topic, id: topicId, partition: index }, id: segment.id };
+  return {
+    remoteLogSegmentId: id,
+    startOffset: segment.baseOffset,
+    endOffset: segment.endOffset - 1,
+    brokerId: segment.brokerId,
+    maxTimestampMs: segment.maxTimestampMs,
+    eventTimestampMs: segment.copiedMs,
+    segmentLeaderEpochs: segment.epochs.map(({ epoch, startOffset }) => ({
+      leaderEpoch: epoch,
+      offset: startOffset,
+    })),
+    segmentSizeInBytes: segment.sizeBytes,
+    customMetadata: null,
+    remoteLogSegmentState: State.COPY_STARTED,
+    txnIndexEmpty: segment.indexes.transaction === null,
+  };
+}
+
+function encodeUpdate(
+  { remoteLogSegmentId, brokerId, eventTimestampMs }: SegmentEvent,
+  state: number,
+): Uint8Array {
+  const update = { remoteLogSegmentId, brokerId, eventTimestampMs, remoteLogSegmentState: state };
+  return encode(remoteLogSegmentMetadataUpdateRecord, update);
+}
+
+function encode<M extends Message>(message: M, record: Encodable<M>): Uint8Array {
+  return encodeFramed({ message, apiKey: RECORD_TYPES.indexOf(message), version: 0 }, record);
+}

@@ -1,0 +1,126 @@
+/**
+ * Writes a data directory with which a node goes on as a lost cluster: the metadata log begins with a snapshot, and
+ * each partition where its store ends. The file that makes it a node's directory comes last, so that half of one is
+ * never started.
+ */
+
+import { logConfigOf } from "../../../broker/replica/log_configs.ts";
+import { BrokerConfig } from "../../../config/broker_config.ts";
+import { type LeaderEpoch, NO_NODE, type NodeId, type Uuid } from "../../../core/ids.ts";
+import { uuidFromRandom } from "../../../core/bytes/uuid.ts";
+import type { PartitionLog } from "../../../log/partition_log.ts";
+import type { Platform } from "../../../platform/platform.ts";
+import { encodeControlRecord } from "../../../quorum/files/control_records.ts";
+import { encodeMetaProperties, META_PROPERTIES } from "../../../quorum/files/meta_properties.ts";
+import { METADATA_LOG } from "../../../quorum/files/metadata_log.ts";
+import { QuorumStateFile } from "../../../quorum/files/quorum_state_file.ts";
+import { snapshotName } from "../../../quorum/snapshots/snapshot_files.ts";
+import { encodeSnapshot } from "../../../quorum/snapshots/snapshot_image.ts";
+import { SCHEMAS_TOPIC } from "../../../registry/topic.ts";
+import { SUPPORTED_KRAFT_VERSIONS } from "../../../raft/types.ts";
+import { commitAppend, openStoppedLogs } from "../../../data_dir/stopped_logs.ts";
+import { rebuildPositions, type RebuiltPositions } from "./group_positions.ts";
+import { type NewHome, recordsAt } from "./new_home.ts";
+import type { StoredCluster } from "./stored_cluster.ts";
+
+export interface RebuildOptions {
+  readonly directory: string;
+  readonly nodeId: NodeId;
+  /** Whether no other node is to come. */
+  readonly isAlone?: boolean;
+}
+
+/** Fills an empty directory. Resolves with the positions of groups that it has. Throws `DiskError`, `DecodeError`. */
+export async function rebuildDirectory(
+  cluster: StoredCluster,
+  platform: Platform,
+  { directory, nodeId, isAlone = false }: RebuildOptions,
+): Promise<RebuiltPositions[]> {
+  const { disk, random } = platform;
+  const directoryId = uuidFromRandom((length) => random.bytes(length));
+  const positions = await writeLogs(cluster, platform, directory);
+  await writeMetadata(cluster, platform, { directory, home: { nodeId, directoryId, isAlone } });
+  const meta = { clusterId: cluster.clusterId, nodeId, directoryId };
+  await disk.writeFileAtomic(`${directory}/${META_PROPERTIES}`, encodeMetaProperties(meta));
+  return positions;
+}
+
+async function writeLogs(
+  cluster: StoredCluster,
+  platform: Platform,
+  directory: string,
+): Promise<RebuiltPositions[]> {
+  const logs = await openStoppedLogs(platform, [directory]);
+  const settings = { ...logConfigOf(BrokerConfig.of({}).topic()), fileDeleteDelayMs: 0 };
+  const logOf: LogOf = (topic, index, topicId) =>
+    logs.getOrCreate(topic, index, { topicId, config: settings });
+  try {
+    for (const { topic, topicId, index, endOffset } of cluster.partitions) {
+      if (endOffset > 0) await logOf(topic, index, topicId).truncateFullyAndStartAt(endOffset);
+    }
+    writeSchemas(cluster, logOf);
+    const positions = writePositions(cluster, logOf, platform.clock.wallMs());
+    // A disk that fails or is full takes a log offline, and nothing else would say so.
+    for (const { offline } of logs.logs()) if (offline !== null) throw offline;
+    return positions;
+  } finally {
+    await logs.close();
+  }
+}
+
+type LogOf = (topic: string, index: number, topicId: Uuid) => PartitionLog;
+
+function writeSchemas({ image, schemas }: StoredCluster, logOf: LogOf): void {
+  const topic = image.topics.byName.get(SCHEMAS_TOPIC);
+  if (topic === undefined || schemas === null || schemas.length === 0) return;
+  const log = logOf(topic.name, 0, topic.id);
+  commitAppend(log, log.appendAsFollower(schemas));
+}
+
+function writePositions(
+  { image, partitions, positions }: StoredCluster,
+  logOf: LogOf,
+  nowMs: number,
+): RebuiltPositions[] {
+  const ends = new Map(partitions.map(({ topic, index, endOffset }) => [`${topic} ${index}`, endOffset]));
+  const endOf = (topic: string, index: number) => ends.get(`${topic} ${index}`) ?? 0;
+  return [...positions].map(([index, bytes]) => {
+    const topic = image.topics.byName.get("__consumer_offsets")!;
+    const rebuilt = rebuildPositions(bytes, { image, endOf, nowMs });
+    const { leaderEpoch } = topic.partitions[index]!;
+    const log = logOf(topic.name, index, topic.id);
+    for (const batch of rebuilt.batches) {
+      commitAppend(log, log.append(batch, { leaderEpoch, origin: "coordinator" }));
+    }
+    return rebuilt;
+  });
+}
+
+/** The node is the only voter. Where it listens it writes down itself once it leads. */
+async function writeMetadata(
+  cluster: StoredCluster,
+  platform: Platform,
+  { directory, home }: { readonly directory: string; readonly home: NewHome },
+): Promise<void> {
+  const { image, id } = cluster;
+  const { disk } = platform;
+  const voter = {
+    id: home.nodeId,
+    directoryId: home.directoryId,
+    endpoints: [],
+    ...SUPPORTED_KRAFT_VERSIONS,
+  };
+  const bytes = await encodeSnapshot(image, platform, {
+    records: recordsAt(home, cluster),
+    control: [
+      encodeControlRecord({ type: "kraftVersion", kraftVersion: 1 }),
+      encodeControlRecord({ type: "voters", voters: [voter] }),
+    ],
+  });
+  const place = `${directory}/${METADATA_LOG}`;
+  disk.makeDirectory(place);
+  await disk.syncDirectory(directory);
+  await disk.writeFileAtomic(`${place}/${snapshotName(id)}`, bytes);
+  const leaderEpoch = id.epoch + 1 as LeaderEpoch;
+  await new QuorumStateFile(disk, place).write({ leaderId: NO_NODE, leaderEpoch, votedKey: null });
+}

@@ -1,0 +1,35 @@
+/** The data of a node that only reads the store of another cluster, made on its first start. */
+
+import type { BrokerConfig } from "../../../config/broker_config.ts";
+import { UsageError } from "../../../core/errors.ts";
+import { nodeId } from "../../../core/ids.ts";
+import type { Platform } from "../../../platform/platform.ts";
+import { hasMetaProperties } from "../../../quorum/files/meta_properties.ts";
+import { openStore } from "../../store/open_store.ts";
+import type { NodeDirectories } from "../../../data_dir/directories.ts";
+import { storeSettings } from "../store_settings.ts";
+import { rebuildDirectory } from "./data_directory.ts";
+import { findCluster } from "./stored_cluster.ts";
+
+/** Throws {@link UsageError} when there is no cluster in the store, `StoreError` and `DiskError`. */
+export async function beginFollowing(
+  config: BrokerConfig,
+  { metadata: directory, logs }: NodeDirectories,
+  platform: Platform,
+): Promise<void> {
+  if (hasMetaProperties(platform.disk, directory)) return;
+  if (directory !== logs[0]) {
+    throw new UsageError(
+      "remote.storage.read.only: the metadata log must be in the first directory of log.dirs",
+    );
+  }
+  const url = config.get("remote.storage.url");
+  if (url === null) throw new UsageError("remote.storage.read.only: requires remote.storage.url");
+  const store = await openStore({ url, ...storeSettings(config) }, platform);
+  const cluster = await findCluster(store, config.get("cluster.id") ?? undefined, platform);
+  await rebuildDirectory(cluster, platform, {
+    directory,
+    nodeId: nodeId(config.get("node.id")),
+    isAlone: true,
+  });
+}

@@ -1,0 +1,70 @@
+/** Committed offsets from a store, as the log of a rebuilt coordinator gets them. */
+
+import { decodeGroupRecord, encodeGroupRecord } from "../../../broker/groups/group_records.ts";
+import type { GroupRecord } from "../../../coordinator/group/types.ts";
+import { DecodeError } from "../../../core/errors.ts";
+import { ZERO_UUID } from "../../../core/bytes/uuid.ts";
+import type { MetadataImage } from "../../../metadata/image.ts";
+import { batches, verifyBatch } from "../../../records/batch.ts";
+import { BatchBuilder } from "../../../records/batch_builder.ts";
+import { recordsOf } from "../../../records/record.ts";
+
+/** The partitions whose offsets are restored. */
+export interface PositionsContext {
+  readonly image: MetadataImage;
+  readonly endOf: (topic: string, partition: number) => number;
+  readonly nowMs: number;
+}
+
+export interface RebuiltPositions {
+  /** Batches to append. */
+  readonly batches: readonly Uint8Array[];
+  readonly groups: ReadonlySet<string>;
+  readonly count: number;
+  /** How many were behind the end of their partition. */
+  readonly movedBack: number;
+}
+
+/**
+ * No position stays behind the end of its partition: the group would pass over the next records there. The time in which
+ * offsets are kept begins anew, because nobody could commit meanwhile. Throws {@link DecodeError}.
+ */
+export function rebuildPositions(bytes: Uint8Array, context: PositionsContext): RebuiltPositions {
+  const rebuilt: Uint8Array[] = [];
+  const groups = new Set<string>();
+  let [count, movedBack] = [0, 0];
+  for (const batch of batches(bytes)) {
+    const fault = verifyBatch(batch.bytes, batch.at);
+    if (fault !== null) throw new DecodeError(`read group offsets: ${fault} at ${batch.at}`);
+    const builder = new BatchBuilder();
+    for (const { key, value } of recordsOf(batch)) {
+      const record = key === null ? null : decodeGroupRecord(key, value);
+      const moved = record === null ? null : rebuild(record, context);
+      if (moved === null) continue;
+      builder.append({ timestamp: context.nowMs, ...encodeGroupRecord(moved.record) });
+      groups.add(moved.record.key.group);
+      count++;
+      if (moved.isBehind) movedBack++;
+    }
+    if (builder.count > 0) rebuilt.push(builder.build());
+  }
+  return { batches: rebuilt, groups, count, movedBack };
+}
+
+type OffsetRecord = Extract<GroupRecord, { readonly type: "offsetCommit" }>;
+
+/** Null for offsets of deleted topics. */
+function rebuild(
+  record: GroupRecord,
+  { image, endOf, nowMs }: PositionsContext,
+): { readonly record: OffsetRecord; readonly isBehind: boolean } | null {
+  if (record.type !== "offsetCommit" || record.value === null) return null;
+  const { key, value } = record;
+  const topic = image.topics.byName.get(key.topic);
+  if (topic?.partitions[key.partition] === undefined) return null;
+  if (value.topicId !== ZERO_UUID && value.topicId !== topic.id) return null;
+  const endOffset = endOf(key.topic, key.partition);
+  const isBehind = value.offset > endOffset;
+  const offset = isBehind ? endOffset : value.offset;
+  return { record: { ...record, value: { ...value, offset, commitTimestamp: nowMs } }, isBehind };
+}

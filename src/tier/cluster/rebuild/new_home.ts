@@ -1,0 +1,70 @@
+/** The metadata of a lost cluster, for a single node that has everything that is left of it. */
+
+import { type LeaderEpoch, NO_NODE, type NodeId, type Uuid } from "../../../core/ids.ts";
+import { withRecovery } from "../../../core/store_terms.ts";
+import { UNASSIGNED_DIRECTORY } from "../../../metadata/directories.ts";
+import { ConfigResourceType, type PartitionImage } from "../../../metadata/image.ts";
+import { partitionRecord, snapshotRecords } from "../../../metadata/replay/image_snapshot.ts";
+import type { MetadataRecordDraft } from "../../../metadata/record_codec.ts";
+import { storeUseRecords } from "../../../metadata/store_use.ts";
+import { partitionKey, type StoredCluster } from "./stored_cluster.ts";
+
+/** The node that the cluster begins with again. */
+export interface NewHome {
+  readonly nodeId: NodeId;
+  readonly directoryId: Uuid;
+  /** Whether no other node is to come: there are no other replicas then. */
+  readonly isAlone?: boolean;
+}
+
+/** More producer ids than a cluster gives out between two copies: none may be given to two producers. */
+const SPARE_PRODUCER_IDS = 1_000_000;
+
+/**
+ * The records of the metadata. The former nodes are not registered any more. They stay replicas: whoever comes with
+ * one of their ids and an empty directory gets what they had.
+ */
+export function* recordsAt(
+  home: NewHome,
+  { image, leaderEpochs, history }: Pick<StoredCluster, "image" | "leaderEpochs" | "history">,
+): Generator<MetadataRecordDraft> {
+  const kept = {
+    ...image,
+    ...{ brokers: new Map(), controllers: new Map() },
+    nextProducerId: image.nextProducerId + SPARE_PRODUCER_IDS,
+  };
+  for (const record of snapshotRecords(kept)) {
+    if (record.type === "PartitionRecord" || isOfNode(record)) continue;
+    yield record;
+    if (record.type !== "TopicRecord") continue;
+    const topic = image.topics.byName.get(record.data.name!)!;
+    for (const [index, partition] of topic.partitions.entries()) {
+      const storedEpoch = leaderEpochs.get(partitionKey(topic.id, index)) ?? -1;
+      yield partitionRecord(topic, index, placeAt(home, partition, storedEpoch));
+    }
+  }
+  yield* storeUseRecords({ terms: withRecovery(history.terms) });
+}
+
+/** As if all replicas had stopped, this one last. It leads as soon as it is there, in a new epoch. */
+function placeAt(
+  { nodeId, directoryId, isAlone = false }: NewHome,
+  { replicas: former, addingReplicas, leaderEpoch, partitionEpoch }: PartitionImage,
+  storedEpoch: number,
+): PartitionImage {
+  const stable = former.filter((id) => !addingReplicas.includes(id));
+  const others = stable.includes(nodeId) ? stable : [...stable.slice(0, -1), nodeId];
+  const replicas = isAlone ? [nodeId] : others;
+  return {
+    ...{ replicas, isr: [nodeId], leader: NO_NODE, addingReplicas: [], removingReplicas: [] },
+    ...{ elr: [], lastKnownElr: [], leaderRecoveryState: 0 },
+    directories: replicas.map((id) => id === nodeId ? directoryId : UNASSIGNED_DIRECTORY),
+    leaderEpoch: Math.max(leaderEpoch, storedEpoch) + 1 as LeaderEpoch,
+    partitionEpoch: partitionEpoch + 1,
+  };
+}
+
+function isOfNode({ type, data }: MetadataRecordDraft): boolean {
+  return type === "ConfigRecord" && data.resourceType === ConfigResourceType.BROKER &&
+    data.resourceName !== "";
+}

@@ -1,0 +1,203 @@
+/** Finds a cluster in its store, with nothing else at hand. */
+
+import { DecodeError, UsageError } from "../../../core/errors.ts";
+import type { LeaderEpoch, Offset, Uuid } from "../../../core/ids.ts";
+import type { Loop } from "../../../core/work/runner.ts";
+import { NO_TERM } from "../../../core/store_terms.ts";
+import { checkpointNumber, decodeCheckpoint } from "../../../log/files/checkpoint_file.ts";
+import type { MetadataImage } from "../../../metadata/image.ts";
+import type { OffsetAndEpoch } from "../../../raft/types.ts";
+import { decodeSnapshot } from "../../../quorum/snapshots/snapshot_files.ts";
+import { imageOfSnapshot } from "../../../quorum/snapshots/snapshot_image.ts";
+import { SCHEMAS_TOPIC } from "../../../registry/topic.ts";
+import {
+  BACKUP,
+  clusterOfBackup,
+  endsFolder,
+  isWholeBackup,
+  metadataFolder,
+  positionsFolder,
+  schemasFolder,
+} from "../../backup/backup_keys.ts";
+import { newestVersion } from "../../backup/stored_versions.ts";
+import { readHistory } from "../../history/claim.ts";
+import { History, termOfKey } from "../../history/history.ts";
+import { topicIdOfFolder } from "../../catalogue/object_keys.ts";
+import type { ObjectStore, StoredObject } from "../../store/object_store.ts";
+import { readStoredTopic } from "../../stored_partition.ts";
+import { type RecoveredPartition, recoverPartition } from "./recovered_partition.ts";
+
+export interface StoredCluster {
+  readonly clusterId: string;
+  /** The newest metadata, and their place in the metadata log. */
+  readonly image: MetadataImage;
+  readonly id: OffsetAndEpoch;
+  /** When anything but segments was last copied, in Unix milliseconds. */
+  readonly copiedMs: number;
+  /** The history that wrote to the store last. Only its objects count. */
+  readonly history: History;
+  readonly partitions: readonly RecoveredPartition[];
+  /** Folders of topics that the metadata do not have: deleted ones, or such as were too new. */
+  readonly unknownFolders: readonly string[];
+  /** Batches with committed offsets, by partition of `__consumer_offsets`. */
+  readonly positions: ReadonlyMap<number, Uint8Array>;
+  /** The log of the topic with the schemas; null when there is none. */
+  readonly schemas: Uint8Array | null;
+  /** Where each partition ended when that was last copied, by {@link partitionKey}. */
+  readonly ends: ReadonlyMap<string, number>;
+  /** The newest leader epochs that the store tells of, by {@link partitionKey}. The metadata may know older ones. */
+  readonly leaderEpochs: ReadonlyMap<string, number>;
+}
+
+export function partitionKey(topicId: Uuid, index: number): string {
+  return `${topicId} ${index}`;
+}
+
+/** How many topics, and how many partitions, are looked at together. */
+const TOPICS = 8;
+
+/**
+ * Reads everything but the batches of complete segments. `wanted` is a cluster id, for a store that several use. Throws
+ * {@link UsageError} when there is no such cluster, `StoreError`, and `DecodeError` for damaged objects.
+ */
+export async function findCluster(
+  store: ObjectStore,
+  wanted: string | undefined,
+  loop: Loop,
+): Promise<StoredCluster> {
+  const objects = (await store.list(BACKUP)).filter(({ key }) => isWholeBackup(key));
+  const folders = await store.folders();
+  const clusterId = chooseCluster(objects, folders, wanted);
+  const history = await readHistory(store, clusterId);
+  const metadata = newestVersion(objects, metadataFolder(clusterId), history);
+  if (metadata === undefined) {
+    throw new UsageError(`the remote storage has no metadata of cluster ${clusterId}`);
+  }
+  const id = { offset: metadata.offset as Offset, epoch: metadata.epoch as LeaderEpoch };
+  const image = imageOfSnapshot(clusterId, id, await readSnapshot(store, metadata.key));
+  const ofTopics = folders.filter((name) => topicIdOfFolder(name) !== null);
+  const isKnown = (name: string) => image.topics.byId.get(topicIdOfFolder(name)!) !== undefined;
+  const known = ofTopics.filter(isKnown);
+  const partitions: RecoveredPartition[] = [];
+  for (let at = 0; at < known.length; at += TOPICS) {
+    const group = known.slice(at, at + TOPICS).map((folder) => readStoredTopic(store, folder, history));
+    const stored = (await Promise.all(group)).flat();
+    for (let from = 0; from < stored.length; from += TOPICS) {
+      partitions.push(
+        ...await Promise.all(
+          stored.slice(from, from + TOPICS).map((one) => recoverPartition(store, one, loop)),
+        ),
+      );
+    }
+  }
+  const schemas = newestVersion(objects, schemasFolder(clusterId), history);
+  const own = objects.filter(({ key }) => clusterOfBackup(key) === clusterId && history.owns(key));
+  return {
+    ...{ clusterId, image, id, partitions },
+    history: history === History.ANY ? historyOfObjects(own, partitions) : history,
+    copiedMs: Math.max(...own.map(({ storedMs }) => storedMs)),
+    unknownFolders: ofTopics.filter((name) => !isKnown(name)),
+    schemas: schemas === undefined ? null : await store.get(schemas.key),
+    positions: await readPositions(store, own, { clusterId, image, history }),
+    ends: await readEnds(store, own.filter(({ key }) => key.startsWith(endsFolder(clusterId)))),
+    leaderEpochs: leaderEpochsIn(own, { clusterId, image, partitions, history }),
+  };
+}
+
+async function readSnapshot(store: ObjectStore, key: string) {
+  const bytes = await store.get(key);
+  try {
+    return decodeSnapshot(bytes);
+  } catch (error) {
+    if (!(error instanceof DecodeError)) throw error;
+    throw new DecodeError(`${key} is damaged: ${error.message}; restore this object or an earlier version`);
+  }
+}
+
+/** For a store that names no history: all its objects count. */
+function historyOfObjects(
+  backups: readonly StoredObject[],
+  partitions: readonly RecoveredPartition[],
+): History {
+  const keys = partitions.flatMap(({ objects: { segments, starts, discards } }) => [
+    ...[...segments.keys(), ...starts, ...discards.map(({ key }) => key)],
+  ]);
+  const terms = new Set([...keys, ...backups.map(({ key }) => key)].map(termOfKey));
+  terms.delete(NO_TERM);
+  return new History([...terms].sort());
+}
+
+function chooseCluster(
+  objects: readonly StoredObject[],
+  folders: readonly string[],
+  wanted: string | undefined,
+): string {
+  const clusters = [...new Set(objects.map(({ key }) => clusterOfBackup(key)))];
+  const [first] = clusters;
+  if (first === undefined) {
+    const found = folders.length === 0 ? "it is empty" : `it has ${folders.slice(0, 5).join(", ")}`;
+    throw new UsageError(
+      `the remote storage has no cluster metadata: ${found}; expected the remote.storage.url of the cluster`,
+    );
+  }
+  if (wanted === undefined && clusters.length > 1) {
+    throw new UsageError(
+      `the remote storage has several clusters: use --cluster to choose one of ${clusters.join(", ")}`,
+    );
+  }
+  if (wanted !== undefined && !clusters.includes(wanted)) {
+    throw new UsageError(`the remote storage has no cluster ${wanted}, only ${clusters.join(", ")}`);
+  }
+  return wanted ?? first;
+}
+
+async function readPositions(
+  store: ObjectStore,
+  objects: readonly StoredObject[],
+  { clusterId, image, history }: Pick<StoredCluster, "clusterId" | "image" | "history">,
+): Promise<Map<number, Uint8Array>> {
+  const positions = new Map<number, Uint8Array>();
+  const { partitions = [] } = image.topics.byName.get("__consumer_offsets") ?? {};
+  for (const index of partitions.keys()) {
+    const newest = newestVersion(objects, positionsFolder(clusterId, index), history);
+    if (newest !== undefined) positions.set(index, await store.get(newest.key));
+  }
+  return positions;
+}
+
+function leaderEpochsIn(
+  objects: readonly StoredObject[],
+  { clusterId, image, partitions, history }: Pick<
+    StoredCluster,
+    "clusterId" | "image" | "partitions" | "history"
+  >,
+): Map<string, number> {
+  const epochs = new Map<string, number>();
+  for (const { topicId, index, segments, repairable } of partitions) {
+    for (const segment of [...segments.values(), ...repairable]) {
+      const partition = partitionKey(topicId, index);
+      epochs.set(partition, Math.max(epochs.get(partition) ?? -1, segment.epochs.at(-1)!.epoch));
+    }
+  }
+  const folders = { __consumer_offsets: positionsFolder, [SCHEMAS_TOPIC]: schemasFolder };
+  for (const [name, folderOf] of Object.entries(folders)) {
+    const topic = image.topics.byName.get(name);
+    for (const index of topic?.partitions.keys() ?? []) {
+      const newest = newestVersion(objects, folderOf(clusterId, index), history);
+      if (newest !== undefined) epochs.set(partitionKey(topic!.id, index), newest.epoch);
+    }
+  }
+  return epochs;
+}
+
+/** A broker that led a partition earlier may still name it: the later end is the true one. */
+async function readEnds(store: ObjectStore, objects: readonly StoredObject[]): Promise<Map<string, number>> {
+  const ends = new Map<string, number>();
+  for (const { key } of objects) {
+    for (const [topicId, index, end] of decodeCheckpoint(await store.get(key), 3)) {
+      const partition = partitionKey(topicId as Uuid, checkpointNumber(index));
+      ends.set(partition, Math.max(ends.get(partition) ?? 0, checkpointNumber(end)));
+    }
+  }
+  return ends;
+}

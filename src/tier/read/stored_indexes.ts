@@ -1,0 +1,143 @@
+/** Reads the manifests and the indexes of a partition's stored segments, and keeps the last ones. */
+
+import { DecodeError } from "../../core/errors.ts";
+import type { Long } from "../../core/bytes/long.ts";
+import { OffsetIndex } from "../../log/segments/offset_index.ts";
+import { TimeIndex } from "../../log/segments/time_index.ts";
+import { TxnIndex } from "../../log/segments/txn_index.ts";
+import { crc32c } from "../../records/checksums/crc32c.ts";
+import { INDEXES, MANIFEST, segmentKey, type TieredPartition } from "../catalogue/object_keys.ts";
+import { DamagedObjectError, type ObjectStore, StoreError } from "../store/object_store.ts";
+import type { SegmentPart } from "../catalogue/partition_objects.ts";
+import {
+  decodeManifest,
+  type IndexPart,
+  type IndexRanges,
+  type SegmentEntry,
+} from "../catalogue/segment_manifest.ts";
+
+/** How many segments' manifests and transaction indexes are cached. */
+const KNOWN_SEGMENTS = 16;
+
+/** An object of a segment is missing or damaged. */
+export interface SegmentFault {
+  /** Without suffix. */
+  readonly key: string;
+  readonly part: SegmentPart;
+  readonly error: StoreError;
+}
+
+export interface StoredIndexesParts {
+  readonly store: ObjectStore;
+  readonly partition: TieredPartition;
+  /** The read may still succeed. */
+  readonly onFault?: (fault: SegmentFault) => void;
+}
+
+export class StoredIndexes {
+  readonly #parts: StoredIndexesParts;
+  /** The offset index that was used last: readers go on in the same segment. */
+  #offsets: { readonly id: string; readonly offsets: OffsetIndex } | null = null;
+  readonly #ranges = new Map<string, IndexRanges>();
+  readonly #aborted = new Map<string, TxnIndex>();
+
+  constructor(parts: StoredIndexesParts) {
+    this.#parts = parts;
+  }
+
+  /** Forgets everything, because it may have been built again. */
+  clear(): void {
+    this.#offsets = null;
+    this.#ranges.clear();
+    this.#aborted.clear();
+  }
+
+  /** The position of a batch at or before `offset`. Throws StoreError. */
+  async positionOf(segment: SegmentEntry, offset: number): Promise<number> {
+    if (offset <= segment.baseOffset) return 0;
+    if (this.#offsets?.id !== segment.id) {
+      const decode = (bytes: Uint8Array) => OffsetIndex.decode(segment.baseOffset, bytes, segment.sizeBytes);
+      const offsets = await this.#read(segment, "offset", decode).catch(withoutIndex);
+      if (offsets === null) return 0;
+      this.#offsets = { id: segment.id, offsets };
+    }
+    return this.#offsets.offsets.positionFor(offset);
+  }
+
+  /** An offset in the segment before which all its records are older than `timestampMs`. Throws StoreError. */
+  async offsetBefore(segment: SegmentEntry, timestampMs: Long): Promise<number> {
+    const decode = (bytes: Uint8Array) => TimeIndex.decode(segment.baseOffset, bytes);
+    const index = await this.#read(segment, "timestamp", decode).catch(withoutIndex);
+    return index?.offsetBefore(timestampMs) ?? segment.baseOffset;
+  }
+
+  /** The aborted transactions that a segment names. Throws StoreError. */
+  async aborted(segment: SegmentEntry): Promise<TxnIndex> {
+    return this.#aborted.get(segment.id) ??
+      remember(this.#aborted, segment.id, await this.#read(segment, "transaction", TxnIndex.decode));
+  }
+
+  /** Reads the manifest, from which the store also learns how the segment is encoded. Throws StoreError. */
+  async rangesOf(segment: SegmentEntry): Promise<IndexRanges> {
+    return this.#ranges.get(segment.id) ?? await this.watched(segment, MANIFEST, async (key) => {
+      try {
+        return remember(this.#ranges, segment.id, decodeManifest(await this.#parts.store.get(key)).indexes);
+      } catch (error) {
+        throw error instanceof DecodeError ? new DamagedObjectError(key, error.message) : error;
+      }
+    });
+  }
+
+  /** Runs a task with the key of one of a segment's objects, and reports when that is missing or damaged. */
+  async watched<T>(segment: SegmentEntry, part: SegmentPart, task: (key: string) => Promise<T>): Promise<T> {
+    const key = segmentKey(this.#parts.partition, segment.baseOffset, segment.id);
+    try {
+      return await task(key + part);
+    } catch (error) {
+      if (isFault(error)) this.#parts.onFault?.({ key, part, error });
+      throw error;
+    }
+  }
+
+  /** `decode` returns null for a damaged index. */
+  async #read<T>(
+    segment: SegmentEntry,
+    part: IndexPart,
+    decode: (bytes: Uint8Array) => T | null,
+  ): Promise<T> {
+    const { store } = this.#parts;
+    const range = (await this.rangesOf(segment))[part];
+    if (range === null || range.byteLength === 0) return decode(new Uint8Array(0))!;
+    const { position, byteLength, crc } = range;
+    const verified = (bytes: Uint8Array) =>
+      crc === undefined || crc === crc32c(bytes) >>> 0 ? decode(bytes) : null;
+    return await this.watched(segment, INDEXES, async (key) => {
+      const first = await store.get(key, { position, byteLength }).then(verified, (error) => {
+        if (!(error instanceof StoreError) || error.isMissing) throw error;
+        return null;
+      });
+      if (first !== null) return first;
+      // No cache has the whole object, and its length tells a short object from a failed request.
+      const bytes = (await store.get(key)).subarray(position, position + byteLength);
+      const second = bytes.length === byteLength ? verified(bytes) : null;
+      if (second === null) throw new DamagedObjectError(key, `${part} index`);
+      return second;
+    });
+  }
+}
+
+function remember<T>(known: Map<string, T>, id: string, value: T): T {
+  if (known.size >= KNOWN_SEGMENTS) known.delete(known.keys().next().value!);
+  known.set(id, value);
+  return value;
+}
+
+function isFault(error: unknown): error is StoreError {
+  return error instanceof DamagedObjectError || error instanceof StoreError && error.isMissing;
+}
+
+/** Without a usable index, a segment is read from its beginning. */
+function withoutIndex(error: unknown): null {
+  if (isFault(error)) return null;
+  throw error;
+}

@@ -1,0 +1,171 @@
+/**
+ * Reads of one partition's stored records. They never wait for the store: records that are not in memory are "coming",
+ * are loaded in the background, and a callback tells when they are there. The next stretch is read ahead.
+ */
+
+import type { TxnIndexEntry } from "../../log/inspect/index_entries.ts";
+import type { Clock } from "../../platform/platform.ts";
+import { StoreError } from "../store/object_store.ts";
+import type { HeldStretch, ReadMemory } from "./read_memory.ts";
+import type { Stretch } from "./stretch.ts";
+import { LONG_STRETCH_BYTES, STRETCH_BYTES, type StretchLoader } from "./stretch_loader.ts";
+
+/** "on-disk" when what is left of the records from an offset on begins where the log on the disk does. */
+export type TieredRead = TieredBatches | "coming" | "failed" | "on-disk";
+
+export interface TieredBatches {
+  /** Whole batches; none when the first is larger than asked for. They may change once {@link release} is called. */
+  readonly bytes: Uint8Array;
+  /** To be called once. */
+  readonly release: () => void;
+  readonly abortedBetween: (offset: number, endOffset: number) => TxnIndexEntry[];
+}
+
+export interface TieredReadsParts {
+  readonly loader: StretchLoader;
+  readonly memory: ReadMemory;
+  readonly clock: Clock;
+  /**
+   * Where the log on the disk begins. It tells the rest, because it knows what is replicated: the store may have more
+   * than a new leader knows to be committed.
+   */
+  readonly endOffset: () => number;
+  /** A stretch has come, or could not be read. */
+  readonly onCome: () => void;
+  readonly onFailed: (error: StoreError) => void;
+}
+
+/** How long a failure is told before the store is asked again. */
+const RETRY_MS = 1_000;
+
+/** Reads from the store since the broker became the partition's leader. */
+export interface ReadCounts {
+  readonly fetches: number;
+  readonly fetchedBytes: number;
+  readonly fetchErrors: number;
+}
+
+export class TieredReads {
+  readonly #parts: TieredReadsParts;
+  #held: readonly HeldStretch[] = [];
+  /** The offsets of reads under way, or about to be. */
+  readonly #coming = new Set<number>();
+  #failedUntilMs = -Infinity;
+  #isClosed = false;
+  readonly #counts = { fetches: 0, fetchedBytes: 0, fetchErrors: 0 };
+
+  constructor(parts: TieredReadsParts) {
+    this.#parts = parts;
+  }
+
+  get counts(): ReadCounts {
+    return this.#counts;
+  }
+
+  /** Whether a read at `offset` would give something now. */
+  has(offset: number): boolean {
+    return this.#find(this.#nextRecords(offset)) !== undefined;
+  }
+
+  read(wanted: number, options: { readonly maxBytes: number; readonly minOneBatch: boolean }): TieredRead {
+    const offset = this.#nextRecords(wanted);
+    if (offset >= this.#parts.endOffset()) return "on-disk";
+    const held = this.#find(offset);
+    if (held === undefined) {
+      if (this.#parts.clock.monotonicMs() < this.#failedUntilMs) return "failed";
+      this.#want(offset);
+      return "coming";
+    }
+    const { stretch } = held;
+    const endOffset = this.#parts.endOffset();
+    const bytes = stretch.batchesFrom(offset, { ...options, endOffset });
+    const isAtEnd = bytes.byteOffset + bytes.length === stretch.bytes.byteOffset + stretch.bytes.length;
+    if (isAtEnd || stretch.to > endOffset) held.isRead = true;
+    const { memory } = this.#parts;
+    // Once it is read, others may have its place.
+    const release = memory.lend(held);
+    memory.use(held);
+    const next = this.#nextRecords(stretch.to);
+    if (next < endOffset && this.#find(next) === undefined) this.#want(next);
+    return { bytes, release, abortedBetween: (from, to) => stretch.abortedBetween(from, to) };
+  }
+
+  /** Loads the stretch that holds `offset`. Throws StoreError. */
+  async stretchAt(offset: number): Promise<Stretch> {
+    const held = this.#find(offset);
+    if (held === undefined) return await this.#load(offset);
+    // Nobody says when its bytes are not needed any more.
+    this.#parts.memory.lend(held);
+    return held.stretch;
+  }
+
+  /** Drops the stretches in memory, because they may be outdated. */
+  clear(): void {
+    for (const held of this.#held) this.#parts.memory.drop(held);
+  }
+
+  close(): void {
+    this.#isClosed = true;
+    this.clear();
+  }
+
+  /** Where the next records are, as far as stretches in memory tell: a topic may have been compacted before. */
+  #nextRecords(offset: number): number {
+    const stretch = this.#find(offset)?.stretch;
+    return stretch === undefined ? offset : stretch.nextRecords(offset) ?? this.#nextRecords(stretch.to);
+  }
+
+  #find(offset: number): HeldStretch | undefined {
+    return this.#held.find(({ stretch }) => stretch.holds(offset));
+  }
+
+  #want(offset: number): void {
+    if (this.#isClosed || this.#coming.has(offset)) return;
+    const wantedBytes = this.#before(offset) === undefined ? STRETCH_BYTES : LONG_STRETCH_BYTES;
+    const read = (byteLength: number) => this.#fetch(offset, byteLength);
+    if (this.#parts.memory.add(read, wantedBytes)) this.#coming.add(offset);
+  }
+
+  async #fetch(offset: number, byteLength: number): Promise<HeldStretch | null> {
+    let held: HeldStretch | null = null;
+    try {
+      if (!this.#isClosed) held = this.#hold(await this.#load(offset, byteLength));
+    } catch (error) {
+      if (!(error instanceof StoreError)) throw error;
+      this.#failedUntilMs = this.#parts.clock.monotonicMs() + RETRY_MS;
+      this.#parts.onFailed(error);
+    }
+    this.#coming.delete(offset);
+    this.#parts.onCome();
+    return held;
+  }
+
+  async #load(offset: number, byteLength?: number): Promise<Stretch> {
+    this.#counts.fetches++;
+    try {
+      const stretch = await this.#parts.loader.load(offset, this.#before(offset), byteLength);
+      this.#counts.fetchedBytes += stretch.bytes.length;
+      return stretch;
+    } catch (error) {
+      this.#counts.fetchErrors++;
+      throw error;
+    }
+  }
+
+  /** The stretch that ends where one begins. */
+  #before(offset: number): Stretch | undefined {
+    return this.#held.find(({ stretch }) => stretch.to === offset)?.stretch;
+  }
+
+  #hold(stretch: Stretch): HeldStretch | null {
+    if (this.#isClosed) return null;
+    const held: HeldStretch = {
+      stretch,
+      isRead: false,
+      usedMs: this.#parts.clock.monotonicMs(),
+      drop: (one) => this.#held = this.#held.filter((other) => other !== one),
+    };
+    this.#held = [...this.#held, held];
+    return held;
+  }
+}

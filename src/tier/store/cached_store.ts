@@ -1,0 +1,80 @@
+/** A store with a cache: parts of segments and of their indexes are kept on the local disk. */
+
+import type { ReadBuffers } from "../../log/read/read_buffers.ts";
+import { INDEXES, LOG } from "../catalogue/object_keys.ts";
+import type { ObjectRange, ObjectStore } from "./object_store.ts";
+import type { ReadCache } from "./read_cache.ts";
+import { StoreLayer } from "./store_layer.ts";
+
+/** What is larger comes in several answers at the same time: a bucket sends each at a pace of its own. */
+const ANSWER_BYTES = 2 * 1024 * 1024;
+
+export interface CachedStoreParts {
+  readonly store: ObjectStore;
+  /** Of the batches; null where the store is as near as the cache. */
+  readonly batches: ReadCache | null;
+  readonly indexes: ReadCache;
+  /** Whose memory ranges of batches are in. It is used again once the caller, too, has given it back. */
+  readonly buffers: ReadBuffers;
+  /** So many bytes of batches came from the store. */
+  readonly onRead: (bytes: number) => void;
+}
+
+export class CachedStore extends StoreLayer {
+  readonly #parts: CachedStoreParts;
+
+  constructor(parts: CachedStoreParts) {
+    super(parts.store);
+    this.#parts = parts;
+  }
+
+  /** Objects never change, so that a range is found by its name alone. */
+  override async get(key: string, range?: ObjectRange): Promise<Uint8Array> {
+    if (key.endsWith(LOG) && range !== undefined) return await this.#batches(key, range);
+    const { store, indexes } = this.#parts;
+    if (!key.endsWith(INDEXES) || range === undefined) return await store.get(key, range);
+    const name = nameOf(key, range);
+    const known = await indexes.get(name);
+    if (known !== null) return known;
+    const bytes = await store.get(key, range);
+    indexes.add(name, bytes);
+    return bytes;
+  }
+
+  async #batches(key: string, range: ObjectRange): Promise<Uint8Array> {
+    const { store, batches, buffers, onRead } = this.#parts;
+    // When anything fails, something may still be written there later: then nobody gets this memory again.
+    const into = buffers.acquire(range.byteLength);
+    const name = nameOf(key, range);
+    const known = await batches?.get(name, into) ?? null;
+    if (known !== null) return known;
+    const isLarge = batches !== null && range.byteLength > ANSWER_BYTES;
+    const bytes = await (isLarge ? inParts(store, key, range, into) : store.get(key, range, into));
+    if (bytes !== into) buffers.release(into);
+    onRead(bytes.length);
+    if (batches === null) return bytes;
+    buffers.share(bytes);
+    batches.add(name, bytes, () => buffers.release(bytes));
+    return bytes;
+  }
+}
+
+function nameOf(key: string, { position, byteLength }: ObjectRange): string {
+  return `${key} ${position} ${byteLength}`;
+}
+
+async function inParts(
+  store: ObjectStore,
+  key: string,
+  { position }: ObjectRange,
+  into: Uint8Array,
+): Promise<Uint8Array> {
+  const parts: Promise<void>[] = [];
+  for (let at = 0; at < into.length; at += ANSWER_BYTES) {
+    const part = into.subarray(at, at + ANSWER_BYTES);
+    const range = { position: position + at, byteLength: part.length };
+    parts.push(store.get(key, range, part).then((bytes) => void (bytes === part || part.set(bytes))));
+  }
+  await Promise.all(parts);
+  return into;
+}

@@ -1,0 +1,138 @@
+/**
+ * A store with the mark of this cluster: an empty object that is named after it. A folder whose disk is not mounted
+ * looks empty, and so does another bucket after its URL was changed. Then stored records would count as gone, and the
+ * disk would give up what was copied to the wrong place. So a node notes where the mark was, and refuses a store
+ * without it. So does a new node of a cluster whose other nodes have found the mark.
+ */
+
+import { DiskError } from "../../platform/disk.ts";
+import { topicIdOfFolder } from "../catalogue/object_keys.ts";
+import {
+  contentOf,
+  hasObject,
+  type ListOptions,
+  type ObjectContent,
+  type ObjectRange,
+  type ObjectStore,
+  StoreError,
+} from "./object_store.ts";
+import { StoreLayer } from "./store_layer.ts";
+import type { StoreNote } from "./store_note.ts";
+
+/** The folder of the marks. Other objects there have the name of a mark, a dot and a suffix. */
+export const CLUSTERS = "clusters/";
+/** Stands for clusters that leave no mark: those of Kafka, whose plugin lets them share a bucket. */
+const UNKNOWN_CLUSTER = `${CLUSTERS}unknown`;
+
+/** The ids of the clusters that use a store. Throws StoreError. */
+export async function clustersIn(store: ObjectStore): Promise<string[]> {
+  const objects = await store.list(CLUSTERS, { after: CLUSTERS });
+  return [
+    ...new Set(
+      objects.map(({ key }) => key.slice(CLUSTERS.length).replace(/\.(writer|changes|unfinished).*/, "")),
+    ),
+  ];
+}
+
+export interface MarkedStoreParts {
+  readonly store: ObjectStore;
+  readonly url: string;
+  readonly clusterId: string;
+  readonly note: StoreNote;
+  /** Why this node must not mark a store; null when it may. */
+  readonly whyNotMark: () => string | null;
+  /** The node has found the mark for the first time. */
+  readonly onNoted: () => void;
+}
+
+export class MarkedStore extends StoreLayer {
+  readonly #parts: MarkedStoreParts;
+  readonly #isFolder: boolean;
+  readonly #mark: string;
+  /** Whether this process has found the mark. */
+  #isFound = false;
+  #checking: Promise<void> | null = null;
+
+  constructor(parts: MarkedStoreParts) {
+    super(parts.store);
+    this.#parts = parts;
+    this.#isFolder = parts.url.startsWith("file:");
+    this.#mark = CLUSTERS + parts.clusterId;
+  }
+
+  override put(key: string, content: ObjectContent): Promise<void> {
+    return this.#checked(`store ${key}`, () => super.put(key, content));
+  }
+
+  /** An object is only missing from a store that has the mark. */
+  override async get(key: string, range?: ObjectRange, into?: Uint8Array): Promise<Uint8Array> {
+    if (!this.#isFound) await this.#check(`read ${key}`);
+    try {
+      return await super.get(key, range, into);
+    } catch (error) {
+      if (error instanceof StoreError && error.isMissing) await this.#check(`read ${key}`);
+      throw error;
+    }
+  }
+
+  override list(prefix: string, options?: ListOptions): ReturnType<ObjectStore["list"]> {
+    return this.#checked(`list ${prefix}`, () => super.list(prefix, options));
+  }
+
+  override folders(): Promise<string[]> {
+    return this.#checked("list folders", () => super.folders());
+  }
+
+  /** The disk of a folder may be unmounted meanwhile. */
+  async #checked<T>(action: string, task: () => Promise<T>): Promise<T> {
+    await this.#check(action);
+    const result = await task();
+    await this.#check(action);
+    return result;
+  }
+
+  async #check(action: string): Promise<void> {
+    if (this.#isFound && !this.#isFolder) return;
+    try {
+      // Only one leaves a mark: it looks first whether others have stored something.
+      if (this.#isFound) await this.#findMark();
+      else await (this.#checking ??= this.#findMark().finally(() => this.#checking = null));
+    } catch (error) {
+      if (!(error instanceof StoreError || error instanceof DiskError)) throw error;
+      throw new StoreError(`${action}: ${error.message}`);
+    }
+    this.#isFound = true;
+  }
+
+  async #findMark(): Promise<void> {
+    const { store, url, note, whyNotMark, onNoted } = this.#parts;
+    const isNew = note.url === null;
+    if (!await hasObject(store, this.#mark)) {
+      if (note.url !== null) throw new StoreError(this.#describeLoss(note.url));
+      const objection = whyNotMark();
+      if (objection !== null) throw new StoreError(`${url} has no object ${this.#mark}: ${objection}`);
+      await this.#leaveMark();
+    }
+    await note.write(url);
+    if (isNew) onNoted();
+  }
+
+  async #leaveMark(): Promise<void> {
+    const { store } = this.#parts;
+    const isShared = (await store.folders()).some((name) => topicIdOfFolder(name) !== null);
+    for (const key of isShared ? [UNKNOWN_CLUSTER, this.#mark] : [this.#mark]) {
+      await store.put(key, contentOf(new Uint8Array(0)));
+    }
+  }
+
+  #describeLoss(formerUrl: string): string {
+    const { url, note } = this.#parts;
+    const remedy = formerUrl !== url
+      ? `set remote.storage.url to ${formerUrl} again, or copy all objects from there`
+      : this.#isFolder
+      ? "mount its disk"
+      : "restore its objects";
+    return `${url} has no object ${this.#mark}, so it is not the storage that this cluster used: ` +
+      `${remedy}. To abandon the stored data, delete ${note.path} on each node and restart it`;
+  }
+}

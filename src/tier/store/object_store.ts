@@ -1,0 +1,110 @@
+/**
+ * Where closed segments go: a flat space of objects, such as a bucket. An object appears whole or not at all, and is
+ * never changed, only replaced. All failures are {@link StoreError}; callers try again, so a store need not.
+ */
+
+import { DecodeError } from "../../core/errors.ts";
+
+/** A request to a store failed. `message` names the action and the object. */
+export class StoreError extends Error {
+  override readonly name = "StoreError";
+  /** There is no such object, and trying again will not help. */
+  readonly isMissing: boolean;
+
+  constructor(message: string, options: { readonly isMissing?: boolean } = {}) {
+    super(message);
+    this.isMissing = options.isMissing ?? false;
+  }
+}
+
+/** An object has other bytes than were stored. */
+export class DamagedObjectError extends StoreError {
+  constructor(key: string, what: string) {
+    super(`read ${key}: the object is damaged: ${what}`);
+  }
+}
+
+/** The content of an object, read piece by piece while it is stored. */
+export interface ObjectContent {
+  readonly byteLength: number;
+  /** Fills `target` from `position`. Rejects when the bytes are not there any more. */
+  read(target: Uint8Array, position: number): Promise<void>;
+  /** The lengths of its parts, when each of them is read on its own later. */
+  readonly parts?: readonly number[];
+}
+
+export interface StoredObject {
+  readonly key: string;
+  readonly sizeBytes: number;
+  /** When it was stored, in Unix milliseconds. */
+  readonly storedMs: number;
+}
+
+/** A range of an object, in bytes. */
+export interface ObjectRange {
+  readonly position: number;
+  readonly byteLength: number;
+}
+
+export interface ListOptions {
+  /** Only complete objects are wanted, and only those whose keys sort behind this one. A store may list more. */
+  readonly after?: string;
+}
+
+export interface ObjectStore {
+  /** Stores an object; resolves when it is durable. */
+  put(key: string, content: ObjectContent): Promise<void>;
+  /**
+   * The bytes of a range, or of the whole object, as many as asked for. A store may put those of a range `into` the
+   * memory that is given, which is as long as the range, and returns it then.
+   */
+  get(key: string, range?: ObjectRange, into?: Uint8Array): Promise<Uint8Array>;
+  /** The objects whose keys begin with `prefix`, which ends with a slash. */
+  list(prefix: string, options?: ListOptions): Promise<StoredObject[]>;
+  /** The distinct first parts of all keys, up to the first slash. */
+  folders(): Promise<string[]>;
+  /** Removes an object; nothing happens when it is absent. */
+  remove(key: string): Promise<void>;
+  /** Removes all objects whose keys begin with `prefix`, which ends with a slash. */
+  removeFolder(prefix: string): Promise<void>;
+  /**
+   * Only in a store that encodes segments: makes the batches of one readable without its manifest. `key` has no suffix.
+   * Resolves with their size; null when the segment is plain, as far as its other objects tell.
+   */
+  openWithoutManifest?(key: string): Promise<number | null>;
+}
+
+/** Whether a store has an object, readable or not. `range` limits what is read. Throws StoreError. */
+export async function hasObject(store: ObjectStore, key: string, range?: ObjectRange): Promise<boolean> {
+  try {
+    return await getIfPresent(store, key, range) !== null;
+  } catch (error) {
+    if (!(error instanceof DecodeError)) throw error;
+    return true;
+  }
+}
+
+/** Bytes in memory as the content of an object. */
+export function contentOf(bytes: Uint8Array): ObjectContent {
+  return {
+    byteLength: bytes.length,
+    read(target, position) {
+      target.set(bytes.subarray(position, position + target.length));
+      return Promise.resolve();
+    },
+  };
+}
+
+/** An object's content; null when there is none. Throws StoreError. */
+export async function getIfPresent(
+  store: ObjectStore,
+  key: string,
+  range?: ObjectRange,
+): Promise<Uint8Array | null> {
+  try {
+    return await store.get(key, range);
+  } catch (error) {
+    if (error instanceof StoreError && error.isMissing) return null;
+    throw error;
+  }
+}

@@ -1,0 +1,73 @@
+/** From configs to a store. */
+
+import { UsageError } from "../../core/errors.ts";
+import { toHex } from "../../core/bytes/hex.ts";
+import type { Logger } from "../../core/logger.ts";
+import { pathOfFileUrl } from "../../core/text/file_url.ts";
+import { textOfFile } from "../../core/text/text_file.ts";
+import { type Disk, DiskError } from "../../platform/disk.ts";
+import type { Platform } from "../../platform/platform.ts";
+import { EncodedStore, type SegmentFormat } from "../encoding/encoded_store.ts";
+import { type KeyPairTexts, KeyRing } from "../encoding/key_ring.ts";
+import { FolderStore } from "./folder_store.ts";
+import type { ObjectStore } from "./object_store.ts";
+import type { BucketSettings } from "../s3/open_bucket.ts";
+
+const KEY_PAIRS = "rsm.config.encryption.key.pairs";
+
+/** Its `url` may also be `file:///FOLDER`. */
+export interface StoreSettings extends BucketSettings {
+  /** The PEM file with further certificate authorities for the endpoint. */
+  readonly caFile: string | null;
+  /** How new segments are stored. */
+  readonly format: SegmentFormat;
+  /** The files of the key pairs for encrypted segments, by id. */
+  readonly keyPairs: ReadonlyMap<string, KeyPairTexts>;
+}
+
+/** A node that writes passes its `logger`, for the failures of housekeeping; others do no housekeeping. */
+export async function openStore(
+  settings: StoreSettings,
+  platform: Platform,
+  logger: Pick<Logger, "warn"> | null = null,
+): Promise<ObjectStore> {
+  const keys = new KeyRing(
+    new Map(
+      [...settings.keyPairs].map(([id, { publicKey, privateKey }]) => [id, {
+        publicKey: readPem(KEY_PAIRS, publicKey, platform.disk),
+        privateKey: readPem(KEY_PAIRS, privateKey, platform.disk),
+      }]),
+    ),
+  );
+  const randomBytes = (length: number) => platform.random.bytes(length);
+  const store = await openPlainStore(settings, platform, logger);
+  return new EncodedStore(store, { loop: platform, randomBytes, keys, format: settings.format });
+}
+
+function readPem(config: string, path: string, disk: Disk): string {
+  try {
+    return textOfFile(disk.readFile(path)) ?? "";
+  } catch (error) {
+    if (!(error instanceof DiskError)) throw error;
+    throw new UsageError(`${config}: ${error.message}`);
+  }
+}
+
+async function openPlainStore(
+  settings: StoreSettings,
+  platform: Platform,
+  logger: Pick<Logger, "warn"> | null,
+): Promise<ObjectStore> {
+  const { protocol } = new URL(settings.url);
+  if (protocol === "file:") {
+    const folder = pathOfFileUrl(settings.url).replace(/\/+$/, "");
+    return new FolderStore(platform.disk, folder, { writerId: `-${toHex(platform.random.bytes(4))}` });
+  }
+  const { caFile } = settings;
+  const authorities = caFile === null ? null : readPem("remote.storage.ca.file", caFile, platform.disk);
+  if (authorities?.includes("-----BEGIN CERTIFICATE-----") === false) {
+    throw new UsageError(`remote.storage.ca.file: ${caFile} has no certificate, expected PEM`);
+  }
+  const { openBucket } = await import("../s3/open_bucket.ts");
+  return openBucket(settings, platform, { authorities, logger });
+}

@@ -1,0 +1,64 @@
+/** Where a node's remote storage was, so that it notices when it is told another place, or none; and its history. */
+
+import { encodeUtf8, textOf } from "../../core/bytes/bytes.ts";
+import { isSameList } from "../../core/collections/lists.ts";
+import { isTerm } from "../../core/store_terms.ts";
+import { join } from "../../log/files/paths.ts";
+import type { Disk } from "../../platform/disk.ts";
+
+export class StoreNote {
+  readonly path: string;
+  readonly #disk: Disk;
+  readonly #termsPath: string;
+  readonly #directory: string;
+  #writtenFrom: string;
+  #url: string | null;
+  #terms: readonly string[];
+
+  /** The note in a data directory. Throws `DiskError`. */
+  constructor(disk: Disk, directory: string) {
+    this.#disk = disk;
+    this.path = join(directory, ".sluice_remote_storage");
+    this.#termsPath = join(directory, ".sluice_remote_terms");
+    const read = (path: string) => disk.exists(path) ? textOf(disk.readFile(path)) : null;
+    this.#url = read(this.path);
+    this.#directory = encodeURI(directory);
+    const [from = this.#directory, ...terms] = read(this.#termsPath)?.split(/\r?\n/) ?? [];
+    this.#writtenFrom = from;
+    this.#terms = terms.filter(isTerm);
+  }
+
+  /** Null for a node that has not used remote storage. */
+  get url(): string | null {
+    return this.#url;
+  }
+
+  /** The history that the logs of this node depend on. */
+  get terms(): readonly string[] {
+    return this.#terms;
+  }
+
+  /** Whether the node last wrote to its store from another directory. Then this one may be a copy. */
+  get isElsewhere(): boolean {
+    return this.#writtenFrom !== this.#directory;
+  }
+
+  /** With `hasWritten`, this directory is the node's own from now on. Throws `DiskError`. */
+  async writeTerms(
+    terms: readonly string[],
+    { hasWritten }: { readonly hasWritten: boolean },
+  ): Promise<void> {
+    const from = hasWritten ? this.#directory : this.#writtenFrom;
+    if (isSameList(terms, this.#terms) && from === this.#writtenFrom) return;
+    await this.#disk.writeFileAtomic(this.#termsPath, encodeUtf8([from, ...terms].join("\n")));
+    this.#terms = terms;
+    this.#writtenFrom = from;
+  }
+
+  /** Resolves when the note survives a crash. */
+  async write(url: string): Promise<void> {
+    if (url === this.#url) return;
+    await this.#disk.writeFileAtomic(this.path, encodeUtf8(url));
+    this.#url = url;
+  }
+}

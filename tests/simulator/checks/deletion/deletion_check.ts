@@ -1,0 +1,49 @@
+/** Checks that the result of DeleteRecords also holds for the replicas in sync (KIP-107). */
+
+import type { SimCluster } from "../../cluster/sim_cluster.ts";
+import type { Findings } from "../../findings.ts";
+import type { Moment } from "../../model/partition_history.ts";
+
+/** The partition that records are deleted of. */
+export interface DeletionPlace {
+  readonly topicId: string;
+  readonly index: number;
+  /** The node that the request goes to as the leader. */
+  readonly nodeId: number;
+}
+
+/** One request, to be made before it is sent. */
+export class DeletionCheck {
+  readonly #cluster: SimCluster;
+  readonly #place: DeletionPlace;
+  readonly #epoch: number | undefined;
+  readonly #since: Moment;
+
+  constructor(cluster: SimCluster, place: DeletionPlace) {
+    this.#cluster = cluster;
+    this.#place = place;
+    this.#epoch = cluster.partition(place.topicId, place.index)?.partitionEpoch;
+    this.#since = cluster.now();
+  }
+
+  /** The node has said that all below `offset` is deleted. */
+  onDeletedBelow(offset: number, findings: Findings): void {
+    const { topicId, index, nodeId } = this.#place;
+    const state = this.#cluster.partition(topicId, index);
+    // A deposed leader that does not know it yet does not know the current replicas either.
+    if (state === undefined || state.partitionEpoch !== this.#epoch || state.leader !== nodeId) return;
+    if (this.#since.ends !== this.#cluster.now().ends) return;
+    const isr: readonly number[] = state.isr;
+    for (const { plan, partitions, machine } of this.#cluster.nodes) {
+      if (!isr.includes(plan.id)) continue;
+      const replica = partitions.find((one) => one.topicId === topicId && one.index === index);
+      if (replica === undefined || replica.isCutting || replica.log.offline !== null) continue;
+      const { topic, log: { logStartOffset } } = replica;
+      findings.require(
+        logStartOffset >= offset,
+        "records are deleted everywhere",
+        () => `${topic}-${index}: below ${offset}, but not on ${machine.host}: ${logStartOffset}`,
+      );
+    }
+  }
+}

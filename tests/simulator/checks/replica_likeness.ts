@@ -1,0 +1,68 @@
+/** Compares the replicas of each partition after all faults have ended: then they must be equal. */
+
+import type { Partition } from "../../../src/broker/replica/partition.ts";
+import type { EpochEntry } from "../../../src/log/files/leader_epoch_cache.ts";
+import type { SimCluster } from "../cluster/sim_cluster.ts";
+
+interface Replica {
+  readonly host: string;
+  readonly partition: Partition;
+}
+
+/** The replicas of all partitions, by the names of these. */
+function replicasByName({ nodes }: SimCluster): Map<string, Replica[]> {
+  const replicas = nodes.flatMap(({ partitions, machine: { host } }) =>
+    partitions.map((partition): Replica => ({ host, partition }))
+  );
+  return Map.groupBy(replicas, ({ partition: { topic, index } }) => `${topic}-${index}`);
+}
+
+/**
+ * The partitions whose replicas do not all end, and are committed, at the same offset, or keep what the leader has
+ * deleted.
+ */
+export function unlevelReplicas(cluster: SimCluster): string[] {
+  const found = new Set<string>();
+  for (const [name, replicas] of replicasByName(cluster)) {
+    const start = replicas.find(({ partition }) => partition.isLeader)?.partition.log.logStartOffset ?? 0;
+    const endOf = ({ partition: { log } }: Replica) => `${log.highWatermark} of ${log.logEndOffset}`;
+    const end = endOf(replicas[0]!);
+    for (const replica of replicas) {
+      const { host, partition: { log } } = replica;
+      if (endOf(replica) !== end) found.add(`${name}: ${end}, ${endOf(replica)} on ${host}`);
+      if (log.logStartOffset < start) found.add(`${name}: ${start}, from ${log.logStartOffset} on ${host}`);
+    }
+  }
+  return [...found];
+}
+
+/**
+ * The partitions whose replicas do not agree on which leader epoch began where. The next leader tells by that how
+ * much of another's log is its own (KIP-101).
+ */
+export function unlikeEpochs(cluster: SimCluster): string[] {
+  const found: string[] = [];
+  for (const [name, replicas] of replicasByName(cluster)) {
+    const start = Math.max(...replicas.map(({ partition }) => partition.log.logStartOffset));
+    const epochs = replicas.map(({ partition }) => epochsFrom(partition, start));
+    // Nothing lies before the oldest, so compaction need not keep where it began.
+    const oldest = Math.min(...epochs.map((known) => known[0]?.epoch ?? Infinity));
+    const described = epochs.map((known) =>
+      known.filter(({ epoch }) => epoch > oldest).map(({ epoch, startOffset }) => `${epoch}@${startOffset}`)
+        .join()
+    );
+    for (const [index, text] of described.entries()) {
+      if (text !== described[0]) found.push(`${name}: ${described[0]}; ${text} on ${replicas[index]!.host}`);
+    }
+  }
+  return found;
+}
+
+/** The epochs that wrote something from an offset on: only leaders know of others. */
+function epochsFrom({ log }: Partition, offset: number): EpochEntry[] {
+  const { entries } = log.epochs;
+  return entries.filter(({ startOffset }, index) => {
+    const endOffset = entries[index + 1]?.startOffset ?? log.logEndOffset;
+    return endOffset > Math.max(startOffset, offset);
+  });
+}

@@ -1,0 +1,259 @@
+/** Reads one partition from an offset on, and compares every response with what is known. */
+
+import type { ClientConnection } from "../../../src/client/connection/connection.ts";
+import { ErrorCode } from "../../../src/protocol/error_codes.ts";
+import type { fetch } from "../../../src/protocol/messages/01_fetch.ts";
+import { listOffsets } from "../../../src/protocol/messages/02_list_offsets.ts";
+import type { Decoded } from "../../../src/protocol/schema.ts";
+import type {
+  BoundFloors,
+  Bounds,
+  Moment,
+  PartitionHistory,
+  ReadRecord,
+  ReplicatedEnd,
+} from "../model/partition_history.ts";
+import type { KnownTopic } from "../model/topic_catalog.ts";
+import { readBatches } from "./batches.ts";
+import type { ClientContext } from "./client_context.ts";
+import type { Session } from "./session.ts";
+
+/** The result of a fetch for one partition. */
+export type Answer = Decoded<typeof fetch["response"]>["responses"][number]["partitions"][number];
+
+const LATEST = -1;
+const EARLIEST = -2;
+/** How long an answer may take without faults, in virtual microseconds. */
+const MAX_RESPONSE_US = 200_000;
+/**
+ * How much longer with followers: a new leader knows how far it may let consumers read when they have fetched from it,
+ * which they do when the last of their fetches is answered (`replica.fetch.wait.max.ms`).
+ */
+const FOLLOWERS_US = 500_000;
+
+/** The broker to ask for the records of a partition. */
+export interface FetchPlace {
+  readonly connection: ClientConnection;
+  readonly nodeId: number;
+  readonly leaderEpoch: number;
+  /** Whether that is a follower. */
+  readonly isNear: boolean;
+}
+
+/** What was known when a fetch was sent. */
+export interface Asked {
+  readonly nodeId: number;
+  readonly position: number;
+  readonly since: Moment;
+  readonly leaderEpoch: number;
+  /** A follower was asked. */
+  readonly isNear: boolean;
+  /** What this leader had told before. */
+  readonly floors: BoundFloors;
+  /** What any leader had told before. */
+  readonly end: ReplicatedEnd;
+}
+
+export class PartitionReader {
+  readonly topic: KnownTopic;
+  readonly partition: number;
+  readonly history: PartitionHistory;
+  /** The next offset to read. */
+  position: number;
+  /** What the last answer said. */
+  bounds: Bounds = { highWatermark: 0, logStartOffset: 0 };
+  /** Whether an answer has come since this was last set to false. */
+  answered = false;
+  /** How often the position was reset because the records were deleted. */
+  resets = 0;
+  readonly #context: ClientContext;
+  readonly #session: Session;
+  /** The follower that the leader has told to read from; -1 for none. */
+  #follower = -1;
+
+  constructor(
+    context: ClientContext,
+    session: Session,
+    place: {
+      readonly topic: KnownTopic;
+      readonly partition: number;
+      readonly position: number;
+    },
+  ) {
+    this.#context = context;
+    this.#session = session;
+    this.topic = place.topic;
+    this.partition = place.partition;
+    this.position = place.position;
+    this.history = context.history(place.topic, place.partition);
+  }
+
+  #require(holds: boolean, rule: string, detail: () => string): void {
+    this.#context.world.findings.require(
+      holds || this.history.closed,
+      rule,
+      () => `${this.history.label}: ${detail()}`,
+    );
+  }
+
+  /** The next place to fetch from; null when none is known; some time has then passed. */
+  async place(): Promise<FetchPlace | null> {
+    const leader = await this.#session.leader(this.topic, this.partition);
+    if (leader === null) return null;
+    const follower = this.#follower;
+    this.#follower = -1;
+    const near = follower < 0 ? null : await this.#session.node(follower);
+    return near === null
+      ? { ...leader, isNear: false }
+      : { ...leader, connection: near, nodeId: follower, isNear: true };
+  }
+
+  /** What is known when a fetch from there is sent. */
+  ask({ leaderEpoch, nodeId, isNear }: FetchPlace): Asked {
+    return {
+      nodeId,
+      isNear,
+      position: this.position,
+      since: this.#context.now(),
+      leaderEpoch,
+      floors: this.history.floorsOf(leaderEpoch),
+      end: this.history.replicatedEnd,
+    };
+  }
+
+  /**
+   * Takes what a fetch has brought, undefined when no answer came, and returns the records that are new. Others may
+   * have had records in the same answer, which then had no room for these.
+   */
+  async onAnswer(answer: Answer | undefined, asked: Asked, othersHad: boolean): Promise<ReadRecord[]> {
+    if (answer?.errorCode === ErrorCode.OFFSET_OUT_OF_RANGE) {
+      // A follower may be behind; the leader knows better.
+      if (!asked.isNear) await this.#onOutOfRange(asked);
+      return [];
+    }
+    if (answer?.errorCode !== ErrorCode.NONE) {
+      if (answer !== undefined) {
+        this.#context.note("fetch", this.history.label, asked.position, "error", answer.errorCode);
+      }
+      await this.#session.onLeaderTrouble(this.topic, this.partition);
+      return [];
+    }
+    if (answer.preferredReadReplica >= 0) {
+      this.#follower = answer.preferredReadReplica;
+      this.#context.note("read", this.history.label, "from", this.#follower);
+      return [];
+    }
+    // One that is asked again and again stays until something is wrong with it.
+    if (asked.isNear) this.#follower = asked.nodeId;
+    return this.#take(answer, asked, othersHad);
+  }
+
+  /** A fetch session has no news. */
+  onNoNews(): void {
+    this.answered = true;
+  }
+
+  #take(answer: Answer, asked: Asked, othersHad: boolean): ReadRecord[] {
+    const { highWatermark, logStartOffset } = answer;
+    this.bounds = { highWatermark, logStartOffset };
+    if (!asked.isNear) this.history.onBounds(this.bounds, asked);
+    this.answered = true;
+    const all = readBatches(answer.records ?? new Uint8Array(0), (offset) => {
+      this.#require(false, "records are what was sent", () => `the value at ${offset} is damaged`);
+    });
+    const records = all.records.filter(({ offset }) => offset >= asked.position);
+    this.#require(
+      all.nextOffset > asked.position || highWatermark <= asked.position || othersHad ||
+        this.#mayBeCompactedBehind(highWatermark) || this.#mayBeStored(asked.position),
+      "what can be read is given",
+      () => `nothing from ${asked.position} on, the high watermark is ${highWatermark}`,
+    );
+    records.forEach(({ offset, name }, index) => {
+      this.#require(
+        offset === asked.position + index || this.topic.compacts,
+        "consumers see no gaps",
+        () => `${name} at ${offset} follows when ${asked.position + index} was wanted`,
+      );
+      this.#require(
+        offset < highWatermark,
+        "consumers read below the high watermark",
+        () => `${name} at ${offset}, the high watermark is ${highWatermark}`,
+      );
+      this.history.onRead({ offset, name }, asked.since);
+    });
+    if (records.length > 0) {
+      this.#context.note("read", this.history.label, asked.position, records.length, highWatermark);
+    }
+    this.#checkPromptness(records[0], asked);
+    this.position = Math.max(asked.position, all.nextOffset);
+    return records;
+  }
+
+  /**
+   * Whether compaction may have reached beyond a high watermark: a new leader may not know how far the last one had
+   * got, and then it has nothing to give between two batches of which the second ends beyond what it knows.
+   */
+  #mayBeCompactedBehind(highWatermark: number): boolean {
+    const { compacts, isDurable } = this.topic;
+    return compacts && (!isDurable || highWatermark < this.history.replicatedEnd.offset);
+  }
+
+  #mayBeStored(offset: number): boolean {
+    return this.topic.isTiered &&
+      this.#context.cluster.mayBeStored(this.topic.id, this.partition, offset);
+  }
+
+  /** A fetch that waits must be answered when there is something, not when its time is up. */
+  #checkPromptness(record: ReadRecord | undefined, { since, isNear }: Asked): void {
+    if (record === undefined || isNear || since.nowUs < this.#context.healedUs) return;
+    if (this.#mayBeStored(record.offset)) return;
+    const knownUs = Math.max(this.history.ackedUs(record.name), since.nowUs);
+    const { nowUs } = this.#context.now();
+    this.#require(
+      nowUs - knownUs < MAX_RESPONSE_US + (this.topic.replicationFactor > 1 ? FOLLOWERS_US : 0),
+      "a fetch that waits is answered at once",
+      () => `${record.name} could be read ${Math.round((nowUs - knownUs) / 1000)} ms before it was given`,
+    );
+  }
+
+  /** Asks where the log ends, which may not move back. */
+  async askForEnd(): Promise<void> {
+    await this.#listOffset(LATEST);
+  }
+
+  async #onOutOfRange({ position, leaderEpoch, end }: Asked): Promise<void> {
+    // A deposed leader that does not know it yet lacks what its successors have acknowledged.
+    if (leaderEpoch < end.leaderEpoch) return await this.#session.onLeaderTrouble(this.topic, this.partition);
+    const mayBeGone = position < this.history.deletedBelow || !this.topic.isDurable;
+    this.#require(
+      mayBeGone || position > end.offset,
+      "what was there stays there",
+      () => `${position} is out of range`,
+    );
+    const earliest = await this.#listOffset(EARLIEST);
+    const latest = await this.#listOffset(LATEST);
+    if (earliest === null || latest === null) return;
+    this.#context.note("out of range", this.history.label, position, earliest, latest);
+    if (latest < this.position) this.resets++;
+    this.position = Math.min(Math.max(position, earliest), latest);
+  }
+
+  async #listOffset(timestamp: number): Promise<number | null> {
+    const place = await this.#session.leader(this.topic, this.partition);
+    if (place === null) return null;
+    const end = this.history.replicatedEnd;
+    const { connection, leaderEpoch: currentLeaderEpoch } = place;
+    const partitions = [{ partitionIndex: this.partition, currentLeaderEpoch, timestamp }];
+    const response = await this.#session.sendOn(connection, listOffsets, {
+      replicaId: -1,
+      topics: [{ name: this.topic.name, partitions }],
+    });
+    const answer = response?.topics[0]?.partitions[0];
+    if (answer?.errorCode !== ErrorCode.NONE) {
+      await this.#session.onLeaderTrouble(this.topic, this.partition);
+      return null;
+    }
+    if (timestamp === LATEST) this.history.onLatest(answer.offset, currentLeaderEpoch, end);
+    return answer.offset;
+  }
+}

@@ -1,0 +1,256 @@
+/**
+ * A client's connections to the nodes, reopened after each loss, and the partition leaders that it knows. A client
+ * trusts the highest leader epoch that it has seen (KIP-320).
+ */
+
+import { ClientConnection, type SendOptions } from "../../../src/client/connection/connection.ts";
+import { DecodeError, messageOf } from "../../../src/core/errors.ts";
+import type { Prng } from "../../../src/core/prng.ts";
+import { ZERO_UUID } from "../../../src/core/bytes/uuid.ts";
+import { formatAddress, isSameAddress } from "../../../src/platform/network/address.ts";
+import { type Address, NetworkError } from "../../../src/platform/network/network.ts";
+import type { Platform } from "../../../src/platform/platform.ts";
+import { ErrorCode } from "../../../src/protocol/error_codes.ts";
+import { metadata } from "../../../src/protocol/messages/03_metadata.ts";
+import { findCoordinator } from "../../../src/protocol/messages/10_find_coordinator.ts";
+import type { Api, Decoded, Encodable } from "../../../src/protocol/schema.ts";
+import type { ClientLogin } from "../../../src/security/sasl/client_login.ts";
+import { loginOf, type SimUser } from "../cluster/cluster_logins.ts";
+import type { KnownTopic } from "../model/topic_catalog.ts";
+import type { ClientContext, ClientOptions } from "./client_context.ts";
+
+/** How long a client of a simulation waits for an answer, in milliseconds. */
+const REQUEST_TIMEOUT_MS = 4000;
+
+/** A way to the leader of a partition. */
+export interface LeaderPlace {
+  readonly connection: ClientConnection;
+  readonly nodeId: number;
+  readonly leaderEpoch: number;
+}
+
+interface KnownLeader {
+  readonly nodeId: number;
+  readonly leaderEpoch: number;
+}
+
+export class Session {
+  readonly #context: ClientContext;
+  readonly #platform: Platform;
+  readonly #prng: Prng;
+  readonly #name: string;
+  readonly #login: ClientLogin | null;
+  readonly #connections = new Map<string, ClientConnection>();
+  readonly #connecting = new Map<string, Promise<ClientConnection | null>>();
+  readonly #brokers = new Map<number, Address>();
+  /** By topic id and partition. */
+  readonly #leaders = new Map<string, KnownLeader>();
+  /** What may be wrong of that, and must be asked again. */
+  readonly #stale = new Set<string>();
+  #bootstrap: Address | null = null;
+  /** What the coordinator that it looks for does. */
+  coordinates: "groups" | "transactions" = "groups";
+  #coordinator: { readonly nodeId: number; readonly address: Address } | null = null;
+
+  /** `user` is who it is where nodes ask for a login. */
+  constructor({ name, context, platform, prng }: ClientOptions, user: SimUser = "client") {
+    this.#login = context.cluster.plan.hasLogins ? loginOf(user) : null;
+    this.#name = name;
+    this.#context = context;
+    this.#platform = platform;
+    this.#prng = prng;
+  }
+
+  /** An open connection to any node, or null when there is none at the moment; then some time has passed. */
+  async connection(): Promise<ClientConnection | null> {
+    this.#bootstrap ??= this.#prng.pick(this.#context.addresses);
+    const connection = await this.#connectionTo(this.#bootstrap);
+    if (connection === null) this.#bootstrap = null;
+    return connection;
+  }
+
+  async #connectionTo(address: Address): Promise<ClientConnection | null> {
+    const key = formatAddress(address);
+    const open = this.#connections.get(key);
+    if (open?.closed === false) return open;
+    let connecting = this.#connecting.get(key);
+    if (connecting === undefined) {
+      connecting = this.#connect(address).finally(() => this.#connecting.delete(key));
+      this.#connecting.set(key, connecting);
+    }
+    return await connecting;
+  }
+
+  async #connect(address: Address): Promise<ClientConnection | null> {
+    const { network, timers } = this.#platform;
+    try {
+      const connection = await ClientConnection.open(address, {
+        network,
+        timers,
+        clientId: this.#name,
+        login: this.#login,
+        softwareVersion: "1",
+        requestTimeoutMs: REQUEST_TIMEOUT_MS,
+      });
+      this.#connections.set(formatAddress(address), connection);
+      return connection;
+    } catch (error) {
+      this.#onFailure("connect", error);
+      await this.#pause();
+      return null;
+    }
+  }
+
+  async #pause(): Promise<void> {
+    await this.#platform.timers.sleep(50 + this.#prng.below(300));
+  }
+
+  /** Sends a request to any node; null without a response, when the result is unknown. */
+  async send<A extends Api>(
+    api: A,
+    request: Encodable<A["request"]>,
+    options?: SendOptions,
+  ): Promise<Decoded<A["response"]> | null> {
+    const connection = await this.connection();
+    if (connection === null) return null;
+    const response = await this.sendOn(connection, api, request, options);
+    if (response === null || this.#prng.chance(0.05)) this.#bootstrap = null;
+    return response;
+  }
+
+  /** The same on one connection, whatever has become of it. */
+  async sendOn<A extends Api>(
+    connection: ClientConnection,
+    api: A,
+    request: Encodable<A["request"]>,
+    options?: SendOptions,
+  ): Promise<Decoded<A["response"]> | null> {
+    const { healedUs, world, cluster } = this.#context;
+    // A connection that is closed by now says again why.
+    const isWell = world.scheduler.nowUs >= healedUs && !connection.closed;
+    try {
+      return await connection.send(api, request, options);
+    } catch (error) {
+      this.#onFailure(api.name, error);
+      // No request asks a node to wait for as long as its client does. When all is over the nodes stop, one by one.
+      const isOverdue = error instanceof NetworkError && error.code === "timeout" &&
+        this.#context.phase !== "over";
+      // It may have waited for a new login (KIP-368), which had asked a node that was not well yet.
+      const wasWell = isWell && world.scheduler.nowUs - REQUEST_TIMEOUT_MS * 1000 >= healedUs;
+      // The machine of a node that has left stays silent on connections that it did not close (seed 9500147).
+      const isThere = cluster.staying.some(({ address }) => isSameAddress(address, connection.address));
+      world.findings.require(
+        !isOverdue || !wasWell || !isThere || this.#context.healedUs !== healedUs,
+        "without faults requests are answered in time",
+        () => `${this.#name}: ${messageOf(error)}`,
+      );
+      // A late connection may not be needed any more.
+      connection.close();
+      return null;
+    }
+  }
+
+  /** Who leads a partition as far as this client knows, without asking. */
+  knownLeader(topic: KnownTopic, partition: number): KnownLeader | null {
+    return this.#leaders.get(leaderKey(topic, partition)) ?? null;
+  }
+
+  /** A connection to the leader of a partition; null when there is none at the moment; then some time has passed. */
+  async leader(topic: KnownTopic, partition: number): Promise<LeaderPlace | null> {
+    const key = leaderKey(topic, partition);
+    if (this.#stale.has(key) || !this.#leaders.has(key)) await this.#askForLeaders(topic);
+    const known = this.#leaders.get(key);
+    const address = known === undefined ? undefined : this.#brokers.get(known.nodeId);
+    if (known === undefined || address === undefined) {
+      await this.#pause();
+      return null;
+    }
+    const connection = await this.#connectionTo(address);
+    if (connection === null) this.#stale.add(key);
+    return connection === null ? null : { connection, ...known };
+  }
+
+  /** A connection to a node from the metadata; null when there is none at the moment. */
+  async node(nodeId: number): Promise<ClientConnection | null> {
+    const address = this.#brokers.get(nodeId);
+    return address === undefined ? null : await this.#connectionTo(address);
+  }
+
+  /** Something went wrong with the leader of a partition: ask who it is before the next try. */
+  async onLeaderTrouble(topic: KnownTopic, partition: number): Promise<void> {
+    this.#stale.add(leaderKey(topic, partition));
+    await this.#platform.timers.sleep(20 + this.#prng.below(150));
+  }
+
+  async #askForLeaders(topic: KnownTopic): Promise<void> {
+    const topics = [{ topicId: ZERO_UUID, name: topic.name }];
+    const response = await this.send(metadata, { topics, allowAutoTopicCreation: false });
+    if (response === null) return;
+    for (const { nodeId, host, port } of response.brokers) this.#brokers.set(nodeId, { host, port });
+    const told = response.topics[0];
+    if (told === undefined || told.errorCode !== ErrorCode.NONE || told.topicId !== topic.id) return;
+    for (const { partitionIndex, leaderId, leaderEpoch } of told.partitions) {
+      const key = leaderKey(topic, partitionIndex);
+      const known = this.#leaders.get(key);
+      if (known !== undefined && known.leaderEpoch > leaderEpoch) continue;
+      if (leaderId < 0) {
+        this.#stale.add(key);
+        continue;
+      }
+      this.#leaders.set(key, { nodeId: leaderId, leaderEpoch });
+      this.#stale.delete(key);
+    }
+  }
+
+  /** Sends a request to the coordinator of a group or transactional id; null when there was no answer. */
+  async sendToCoordinator<A extends Api>(
+    groupId: string,
+    api: A,
+    request: Encodable<A["request"]>,
+    options?: SendOptions,
+  ): Promise<Decoded<A["response"]> | null> {
+    const coordinator = this.#coordinator ?? await this.#findCoordinator(groupId);
+    const connection = coordinator === null ? null : await this.#connectionTo(coordinator.address);
+    const response = connection === null ? null : await this.sendOn(connection, api, request, options);
+    if (response === null) this.forgetCoordinator();
+    return response;
+  }
+
+  /** Whether the node that this client takes for a group's coordinator is it, as far as any node knows. */
+  isWithCoordinator(groupId: string): boolean {
+    return this.#coordinator !== null &&
+      this.#context.cluster.isCoordinator(this.#coordinator.nodeId, groupId);
+  }
+
+  forgetCoordinator(): void {
+    this.#coordinator = null;
+  }
+
+  async #findCoordinator(key: string): Promise<{ nodeId: number; address: Address } | null> {
+    const keyType = this.coordinates === "groups" ? 0 : 1;
+    const response = await this.send(findCoordinator, { key, keyType, coordinatorKeys: [key] });
+    const found = response?.coordinators[0];
+    if (found === undefined || found.errorCode !== ErrorCode.NONE) {
+      await this.#pause();
+      return null;
+    }
+    const { nodeId, host, port } = found;
+    return this.#coordinator = { nodeId, address: { host, port } };
+  }
+
+  close(): void {
+    for (const connection of this.#connections.values()) connection.close();
+  }
+
+  #onFailure(action: string, error: unknown): void {
+    if (error instanceof NetworkError) return this.#context.note(this.#name, action, error.code);
+    if (error instanceof DecodeError) {
+      return this.#context.world.findings.report("answers can be decoded", `${action}: ${messageOf(error)}`);
+    }
+    throw error;
+  }
+}
+
+function leaderKey({ id }: KnownTopic, partition: number): string {
+  return `${id}-${partition}`;
+}

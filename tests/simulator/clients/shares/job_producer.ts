@@ -1,0 +1,76 @@
+/** Sends the jobs of a share group, with the production producer. */
+
+import type { Cluster } from "../../../../src/client/cluster.ts";
+import { Producer } from "../../../../src/client/producer/producer.ts";
+import { encodeUtf8 } from "../../../../src/core/bytes/bytes.ts";
+import { DELIVER_AT_HEADER } from "../../../../src/protocol/records/queue_headers.ts";
+import type { Boot } from "../../machine.ts";
+import type { Job, Jobs } from "../../model/jobs.ts";
+import { Client } from "../client.ts";
+import type { ClientOptions } from "../client_context.ts";
+import { clientCluster, isPassing } from "../streams/client_cluster.ts";
+
+interface JobPlan {
+  readonly topic: string;
+  readonly jobs: Jobs;
+  /** Whether some jobs have due times. */
+  readonly delays: boolean;
+}
+
+export class JobProducer extends Client {
+  readonly #plan: JobPlan;
+  readonly #cluster: Cluster;
+  readonly #producer: Producer;
+  #next = 0;
+  #isDone = false;
+
+  constructor(options: ClientOptions, boot: Boot, plan: JobPlan) {
+    super({ ...options, platform: boot.platform });
+    this.#plan = plan;
+    this.#cluster = clientCluster(options.context, options.name, boot);
+    this.#producer = new Producer(this.#cluster, { deliveryTimeoutMs: 20_000 });
+  }
+
+  get isSettled(): boolean {
+    return this.options.context.phase === "healed" || this.#isDone;
+  }
+
+  protected override get isBusy(): boolean {
+    return this.options.context.isProducing;
+  }
+
+  protected async act(): Promise<number> {
+    const { context, prng } = this.options;
+    for (let count = prng.below(8); count > 0; count--) await this.#send();
+    return context.pace * prng.below(200);
+  }
+
+  protected async close(): Promise<void> {
+    await this.#producer.close();
+    this.#cluster.close();
+    this.#isDone = true;
+  }
+
+  async #send(): Promise<void> {
+    const { context, prng, platform } = this.options;
+    const { topic, jobs, delays } = this.#plan;
+    const job: Job = {
+      name: `job-${this.#next++}`,
+      key: prng.chance(0.3) ? null : `key-${prng.below(20)}`,
+      dueMs: delays && prng.chance(0.3) ? Math.floor(platform.clock.wallMs()) + prng.below(5000) : -1,
+    };
+    const record = {
+      key: job.key === null ? null : encodeUtf8(job.key),
+      value: encodeUtf8(JSON.stringify(job)),
+      headers: job.dueMs < 0 ? [] : [{ key: DELIVER_AT_HEADER, value: encodeUtf8(String(job.dueMs)) }],
+    };
+    try {
+      await this.#producer.send(topic, record, ({ error, partition, offset }) => {
+        context.note(this.name, "sent", job.name, partition, offset, error === null ? "" : "unknown");
+        if (error === null) jobs.onProduced(job.name);
+      });
+    } catch (error) {
+      if (!isPassing(error)) throw error;
+    }
+  }
+}

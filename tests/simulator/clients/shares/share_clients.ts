@@ -1,0 +1,68 @@
+/** Everybody around a share group (KIP-932): who writes its jobs, its workers, and who reads its dead letters. */
+
+import { ConfigResourceType } from "../../../../src/metadata/image.ts";
+import { ErrorCode } from "../../../../src/protocol/error_codes.ts";
+import { incrementalAlterConfigs } from "../../../../src/protocol/messages/44_incremental_alter_configs.ts";
+import { Jobs } from "../../model/jobs.ts";
+import type { KnownTopic } from "../../model/topic_catalog.ts";
+import type { Client } from "../client.ts";
+import type { ClientOptions } from "../client_context.ts";
+import { Session } from "../session.ts";
+import { JobProducer } from "./job_producer.ts";
+import { LetterReader } from "./letter_reader.ts";
+import { Worker } from "./worker.ts";
+
+const GROUP = "workers";
+/** Brokers learn of configs a moment after the controller. */
+const SPREAD_MS = 1000;
+
+/** The group reads `from`, and has its dead letters in `to`. */
+export async function shareClients(
+  newOptions: (name: string) => ClientOptions,
+  { from, to }: { readonly from: KnownTopic; readonly to: KnownTopic },
+): Promise<Client[]> {
+  const options = newOptions("shares");
+  const { context: { world }, prng } = options;
+  const jobs = new Jobs(world.findings, prng.chance(0.5));
+  const delays = prng.chance(0.5);
+  await configure(options, [ConfigResourceType.TOPIC, to.name], {
+    "errors.deadletterqueue.group.enable": true,
+  });
+  await configure(options, [ConfigResourceType.GROUP, GROUP], {
+    "share.auto.offset.reset": "earliest",
+    "share.delivery.count.limit": prng.pick([2, 5]),
+    "share.partition.max.record.locks": 100,
+    "share.retry.backoff.ms": prng.pick([0, 100]),
+    "share.delayed.delivery.enable": delays,
+    "share.key.order.enable": jobs.ordersKeys,
+    "errors.deadletterqueue.topic.name": to.name,
+    "errors.deadletterqueue.whole.record.enable": true,
+  });
+  await options.platform.timers.sleep(SPREAD_MS);
+  const boot = (host: string) => world.addMachine(host).boot();
+  return [
+    new JobProducer(newOptions("jobs"), boot("10.0.2.1"), { topic: from.name, jobs, delays }),
+    ...[1, 2, 3, 4].map((number) =>
+      new Worker(newOptions(`worker-${number}`), { groupId: GROUP, topic: from, jobs })
+    ),
+    new LetterReader(newOptions("letters"), boot("10.0.4.1"), { topic: to, jobs }),
+  ];
+}
+
+async function configure(
+  options: ClientOptions,
+  [resourceType, resourceName]: readonly [number, string],
+  settings: Readonly<Record<string, string | number | boolean>>,
+): Promise<void> {
+  const session = new Session(options);
+  const configs = Object.entries(settings).map(([name, value]) => ({
+    name,
+    configOperation: 0,
+    value: String(value),
+  }));
+  const request = { resources: [{ resourceType, resourceName, configs }], validateOnly: false };
+  while ((await session.send(incrementalAlterConfigs, request))?.responses[0]?.errorCode !== ErrorCode.NONE) {
+    await options.platform.timers.sleep(100);
+  }
+  session.close();
+}

@@ -1,0 +1,20 @@
+/** Puts machines and nodes together as a plan says. */
+
+import type { Prng } from "../../../src/core/prng.ts";
+import { drawNodeConfig, drawSharedConfig } from "./node_config.ts";
+import { SimNode } from "./sim_node.ts";
+import { Bucket } from "../store/bucket.ts";
+import type { World } from "../world.ts";
+import type { ClusterPlan } from "./cluster_plan.ts";
+import { SimCluster } from "./sim_cluster.ts";
+
+export function buildCluster(world: World, plan: ClusterPlan, prng: Prng, losesDisks: boolean): SimCluster {
+  const shared = drawSharedConfig(prng, plan);
+  const bucket = plan.isTiered ? new Bucket(world.scheduler, prng.fork()) : null;
+  const nodes = plan.nodes.map((each) => {
+    const machine = world.addMachine(each.host);
+    const newConfig = drawNodeConfig(prng.fork(), { plan, shared }, each);
+    return new SimNode(world, machine, { plan: each, newConfig, bucket });
+  });
+  return new SimCluster(world, plan, nodes, { losesDisks, bucket });
+}

@@ -1,0 +1,88 @@
+/** The damage that faults have done to the files of replicas, until the nodes have repaired it. */
+
+import type { Partition } from "../../../src/broker/replica/partition.ts";
+import { LOG_SUFFIX } from "../../../src/log/files/file_names.ts";
+import type { FileContent } from "../disk/file_content.ts";
+import type { SimNode } from "./sim_node.ts";
+
+/** A byte of a segment that has another value than was written. */
+interface Flip {
+  readonly content: FileContent;
+  readonly at: number;
+  readonly written: number;
+}
+
+/** The damage of one replica. */
+export interface Damage {
+  readonly node: SimNode;
+  readonly topicId: string;
+  readonly index: number;
+  readonly flip?: Flip;
+}
+
+export class DamageLedger {
+  #open: Damage[] = [];
+  readonly #exists: (damage: Damage) => boolean;
+
+  /** `exists` tells whether the node still has to hold that replica. */
+  constructor(exists: (damage: Damage) => boolean) {
+    this.#exists = exists;
+  }
+
+  add(damage: Damage): void {
+    damage.node.machine.wasDamaged = true;
+    this.#open.push(damage);
+  }
+
+  /** Whether nothing is damaged, so that a node may lose data in other ways. */
+  get isEmpty(): boolean {
+    return this.#current().length === 0;
+  }
+
+  /** Whether the files or offsets of a replica may be wrong. */
+  has(node: SimNode, { topicId, index }: Pick<Partition, "topicId" | "index">): boolean {
+    return this.#open.length > 0 &&
+      this.#current().some((one) => one.node === node && one.topicId === topicId && one.index === index);
+  }
+
+  /** The damage that nodes must find and repair by themselves: all but flips in a segment that is still written. */
+  get unrepaired(): string[] {
+    return this.#current().filter((damage) => !isInActiveSegment(damage))
+      .map((damage) => `${replicaOf(damage)?.log.name ?? damage.topicId} on ${damage.node.machine.host}`);
+  }
+
+  /** Whether a file has a flipped bit that nobody has had to notice yet. */
+  isFlipped(content: FileContent): boolean {
+    return this.#open.some(({ flip }) => flip?.content === content);
+  }
+
+  #current(): readonly Damage[] {
+    return this.#open = this.#open.filter((damage) => this.#exists(damage) && !isRepaired(damage));
+  }
+}
+
+function replicaOf({ node, topicId, index }: Damage): Partition | undefined {
+  return node.partitions.find((one) => one.topicId === topicId && one.index === index);
+}
+
+function isRepaired(damage: Damage): boolean {
+  const replica = damage.node.state === "up" ? replicaOf(damage) : undefined;
+  if (replica === undefined) return false;
+  const { log, state, localId } = replica;
+  if (log.isBusy || log.integrity.needsRepair || log.isShort || !state.isr.includes(localId)) return false;
+  if (!log.integrity.isEndProven && !replica.isLeader) return false;
+  return flippedSegments(damage, replica).length === 0;
+}
+
+function flippedSegments({ node, flip }: Damage, { log }: Partition) {
+  if (flip === undefined || (flip.content.view()[flip.at] ?? flip.written) === flip.written) return [];
+  return log.segments.list.filter((one) =>
+    node.machine.medium.entryAt(one.path(LOG_SUFFIX)) === flip.content
+  );
+}
+
+function isInActiveSegment(damage: Damage): boolean {
+  const replica = replicaOf(damage);
+  if (replica === undefined || replica.log.integrity.needsRepair) return false;
+  return flippedSegments(damage, replica).includes(replica.log.active);
+}

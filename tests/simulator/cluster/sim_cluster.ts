@@ -1,0 +1,301 @@
+/** All nodes of a simulated cluster, and their history. */
+
+import type { Partition } from "../../../src/broker/replica/partition.ts";
+import { partitionForName } from "../../../src/broker/coordination/led_shards.ts";
+import type { NodeId, Uuid } from "../../../src/core/ids.ts";
+import type { MetadataImage, PartitionImage } from "../../../src/metadata/image.ts";
+import type { Address } from "../../../src/platform/network/network.ts";
+import type { Moment } from "../model/partition_history.ts";
+import type { Voter } from "../../../src/raft/types.ts";
+import { RUNNING_MARKER } from "../../../src/log/files/file_names.ts";
+import { FileContent } from "../disk/file_content.ts";
+import type { Death } from "../life.ts";
+import type { Link } from "../network/link.ts";
+import { LOG_DIRS } from "./node_config.ts";
+import type { SimNode } from "./sim_node.ts";
+import type { Bucket } from "../store/bucket.ts";
+import type { World } from "../world.ts";
+import type { ClusterPlan } from "./cluster_plan.ts";
+import { DamageLedger } from "./damage_ledger.ts";
+
+const OFFSETS_TOPIC = "__consumer_offsets";
+
+/** The data losses that a run may cause. */
+export interface Losses {
+  /** Any number of nodes may lose at the same time what they have not flushed; if not, one may. */
+  readonly together: boolean;
+  /** Whole disks may be lost, one at a time. */
+  readonly disks: boolean;
+}
+
+export class SimCluster {
+  readonly plan: ClusterPlan;
+  readonly nodes: readonly SimNode[];
+  readonly loses: Losses;
+  /** The object store that all nodes share; null where there is none. */
+  readonly bucket: Bucket | null;
+  readonly damage = new DamageLedger(({ node, topicId, index }) =>
+    this.partition(topicId, index)?.replicas.some((id) => id === node.plan.id) === true
+  );
+  readonly #world: World;
+  /** Whose last start could not prove that it had everything, until they are in sync again. */
+  readonly #unproven = new Set<SimNode>();
+  #newestImage: MetadataImage | null = null;
+  /** Where the logs of partitions begin on the disk that has given up most, by topic id and index. */
+  readonly #diskStarts = new Map<string, number>();
+
+  constructor(
+    world: World,
+    plan: ClusterPlan,
+    nodes: readonly SimNode[],
+    { losesDisks, bucket = null }: { readonly losesDisks: boolean; readonly bucket?: Bucket | null },
+  ) {
+    this.bucket = bucket;
+    this.#world = world;
+    this.plan = plan;
+    this.nodes = nodes;
+    this.loses = { together: plan.losesTogether, disks: losesDisks };
+    for (const node of nodes) node.onStart = () => this.#onStart(node);
+  }
+
+  /** The brokers that stay. */
+  get brokers(): SimNode[] {
+    return this.nodes.filter(({ plan, membership }) =>
+      plan.roles.includes("broker") && membership === "stays"
+    );
+  }
+
+  node(id: number): SimNode | undefined {
+    return this.nodes.find(({ plan }) => plan.id === id);
+  }
+
+  get activeController(): SimNode | undefined {
+    return this.nodes.find(({ isActiveController }) => isActiveController);
+  }
+
+  /** The voters of the quorum, as its leader sees them; any node's view without a leader. */
+  get voters(): readonly Voter[] {
+    const running = this.nodes.flatMap(({ parts }) => parts === null ? [] : [parts.quorum]);
+    return (running.find(({ leadership }) => leadership.isActive) ?? running[0])?.voters ?? [];
+  }
+
+  /** The links among the nodes. */
+  get links(): Link[] {
+    const hosts = new Set(this.nodes.map(({ machine }) => machine.host));
+    return this.#world.fabric.links.filter(({ from, to }) => hosts.has(from) && hosts.has(to));
+  }
+
+  get addresses(): Address[] {
+    return this.brokers.map(({ address }) => address);
+  }
+
+  /** Whether clients must get on when any one of the nodes is gone. */
+  get mayLack(): boolean {
+    const voters = this.staying.filter(({ plan }) => plan.roles.includes("controller"));
+    return this.brokers.length >= 3 && voters.length >= 3;
+  }
+
+  /** The nodes that have not left. */
+  get staying(): SimNode[] {
+    return this.nodes.filter(({ membership }) => membership !== "left");
+  }
+
+  /** Whether the last node may leave: enough brokers remain, and it is no configured voter. */
+  get mayShrink(): boolean {
+    const { plan, brokers } = this;
+    const last = plan.nodes.at(-1)!;
+    const isVoter = last.roles.includes("controller");
+    return brokers.length > 3 && (!isVoter || plan.quorum === "joined");
+  }
+
+  /** Who does not believe yet that a node lives although it does, by gossip: "3 of 1". */
+  get strangers(): string[] {
+    const running = this.staying.filter(({ state }) => state === "up");
+    return running.flatMap(({ parts, plan }) =>
+      running
+        .filter((other) =>
+          other.plan !== plan && parts?.gossip?.standingOf(other.plan.id as NodeId) !== "alive"
+        )
+        .map((other) => `${plan.id} of ${other.plan.id}`)
+    );
+  }
+
+  get areUp(): boolean {
+    return this.staying.every(({ state, starts }) => state === "up" || starts === 0);
+  }
+
+  /** How often processes were started. */
+  get starts(): number {
+    return this.nodes.reduce((sum, { starts }) => sum + starts, 0);
+  }
+
+  /** How often what promises depend on has happened until now. */
+  now(): Moment {
+    const { powerCuts, ends, scheduler: { nowUs } } = this.#world;
+    return { powerCuts, ends, nowUs };
+  }
+
+  /**
+   * The newest metadata that any node has acted on, null before the first. Those who run now may all be behind: what
+   * is committed stays so when everybody ends who knew of it.
+   */
+  get newestImage(): MetadataImage | null {
+    for (const { image } of this.nodes) if (image !== null) this.onImage(image);
+    return this.#newestImage;
+  }
+
+  /** A node acts on metadata, perhaps for a moment only before it ends. */
+  onImage(image: MetadataImage): void {
+    if (image.offset > (this.#newestImage?.offset ?? -1)) this.#newestImage = image;
+  }
+
+  /** A partition as the newest metadata have it. */
+  partition(topicId: string, index: number): PartitionImage | undefined {
+    return this.newestImage?.topics.byId.get(topicId as Uuid)?.partitions[index];
+  }
+
+  /** A replica was seen whose log begins at `logStartOffset`. */
+  noteStart({ topicId, index, log: { logStartOffset } }: Partition): void {
+    const key = `${topicId}-${index}`;
+    if (logStartOffset > (this.#diskStarts.get(key) ?? 0)) this.#diskStarts.set(key, logStartOffset);
+  }
+
+  /** Whether a broker may have to read an offset from the object store, for which no fetch waits. */
+  mayBeStored(topicId: string, index: number, offset: number): boolean {
+    if (this.bucket === null) return false;
+    for (const { partitions } of this.nodes) {
+      for (const one of partitions) if (one.topicId === topicId && one.index === index) this.noteStart(one);
+    }
+    return offset < (this.#diskStarts.get(`${topicId}-${index}`) ?? 0);
+  }
+
+  /** The metadata as the active controller knows them; null while there is none. */
+  get controllersImage(): MetadataImage | null {
+    return this.activeController?.image ?? null;
+  }
+
+  /** Whether a node coordinates a group, as far as anybody knows who acts on it. */
+  isCoordinator(id: number, groupId: string): boolean {
+    const topic = this.newestImage?.topics.byName.get(OFFSETS_TOPIC);
+    if (topic === undefined) return false;
+    return topic.partitions[partitionForName(groupId, topic.partitions.length)]?.leader === id;
+  }
+
+  /** A process without proof is removed from the ISR permanently, whatever it can prove after its registration. */
+  #onStart(node: SimNode): void {
+    if (!this.hasRecovered(node) && !this.#hasProof(node)) this.#unproven.add(node);
+  }
+
+  /**
+   * Whether a node may end now in a way that loses what it has not flushed, or just ends its process. Of nodes whose
+   * data are gone there is one at a time, until it is in sync again. One that is killed can prove that it has
+   * everything, and so can one that stops, unless its disk failed it: then it counts as one that may lack something.
+   */
+  mayEnd(node: SimNode, how: Death): boolean {
+    return (how === "process" && this.#hasProof(node)) || this.#isSpare(node);
+  }
+
+  /** Whether the disk of a node may fail now: that may cost it what proves that it has everything. */
+  mayFail(node: SimNode): boolean {
+    return this.#isSpare(node);
+  }
+
+  /** Whether files may be damaged now: no node has lost, or may soon lose, the other copies. */
+  get mayBeDamaged(): boolean {
+    return this.staying.every((node) => !this.#isAtRisk(node));
+  }
+
+  /** Whether others have what a node loses. */
+  #isSpare(node: SimNode): boolean {
+    if (!this.damage.isEmpty) return false;
+    return this.loses.together || this.staying.every((each) => each === node || !this.#isAtRisk(each));
+  }
+
+  /** Whether a node may lack something that it had, or may soon. */
+  #isAtRisk(node: SimNode): boolean {
+    const { hasDiskTrouble, faults } = node.machine;
+    const isTrusted = node.unclean !== "power" && !this.#unproven.has(node) && this.#hasProof(node);
+    return !this.hasRecovered(node) && !isTrusted || hasDiskTrouble || faults.mayFail;
+  }
+
+  /** Whether the next process of a node can prove that it has all that this one, or the last one, had. */
+  #hasProof({ plan, machine: { medium } }: SimNode): boolean {
+    const registered = this.newestImage?.brokers.get(plan.id as NodeId);
+    if (registered === undefined) return true;
+    return LOG_DIRS.filter((path) => medium.entryAt(path) !== undefined).every((path) => {
+      const note = medium.entryAt(`${path}/${RUNNING_MARKER}`);
+      if (!(note instanceof FileContent)) return false;
+      const [epoch] = new TextDecoder().decode(note.view()).split(" ");
+      return [registered.epoch, registered.inheritedEpoch].some((each) => String(each) === epoch);
+    });
+  }
+
+  /** Whether the controllers know the process of a node that runs now. */
+  isRegistered(node: SimNode): boolean {
+    if (!node.plan.roles.includes("broker")) return true;
+    const registered = this.newestImage?.brokers.get(node.plan.id as NodeId);
+    return registered !== undefined && registered.epoch === node.brokerEpoch;
+  }
+
+  /** Whether a node has all it should have, however it ended the last time. */
+  hasRecovered(node: SimNode): boolean {
+    if (node.unclean !== null && this.#isInSync(node)) {
+      node.unclean = null;
+      this.#unproven.delete(node);
+    }
+    return node.unclean === null;
+  }
+
+  /** Whether a node leads or follows in sync every partition that it has a replica of. */
+  #isInSync(node: SimNode): boolean {
+    const image = this.newestImage;
+    const { id } = node.plan;
+    if (image === null || node.state !== "up") return false;
+    if (!node.plan.roles.includes("broker")) return true;
+    if (!this.isRegistered(node) || image.brokers.get(id as NodeId)?.fenced !== false) return false;
+    for (const topic of image.topics.byName.values()) {
+      for (const { replicas, isr } of topic.partitions) {
+        if (replicas.some((each) => each === id) && !isr.some((each) => each === id)) return false;
+      }
+    }
+    return true;
+  }
+
+  /** What each node is doing, for findings. */
+  get states(): string {
+    return this.nodes.map(({ machine, state }) => `${machine.host} ${state}`).join(", ");
+  }
+
+  /**
+   * The controllers that do not vote. A controller that lost its disk is another voter (KIP-853): its old self leaves
+   * the voters before it joins them anew. Until then there is one voter less, and none of the others may fail.
+   */
+  get observers(): string[] {
+    const controllers = this.staying.filter(({ plan }) => plan.roles.includes("controller"));
+    return controllers.filter(({ parts }) => parts === null || parts.quorum.role === "observer")
+      .map(({ machine }) => machine.host);
+  }
+
+  /** Which partitions are not whole, for findings. */
+  get lagging(): string[] {
+    const found: string[] = [];
+    for (const { name, partitions } of this.newestImage?.topics.byName.values() ?? []) {
+      partitions.forEach(({ replicas, isr, leader, addingReplicas, removingReplicas }, index) => {
+        const isMoving = addingReplicas.length + removingReplicas.length > 0;
+        if (leader >= 0 && !isMoving && replicas.every((id) => isr.includes(id))) return;
+        const moves = isMoving
+          ? `, adding ${addingReplicas.join(",")}, removing ${removingReplicas.join(",")}`
+          : "";
+        found.push(
+          `${name}-${index}: leader ${leader}, in sync ${isr.join(",")} of ${replicas.join(",")}${moves}`,
+        );
+      });
+    }
+    return found;
+  }
+
+  /** Whether every partition has all its replicas in sync, and a leader. */
+  get isWhole(): boolean {
+    return this.newestImage !== null && this.lagging.length === 0;
+  }
+}

@@ -1,0 +1,203 @@
+/** A node of a simulated cluster: the production node on a simulated machine, which crashes and comes back. */
+
+import type { Partition } from "../../../src/broker/replica/partition.ts";
+import { UnreachableError } from "../../../src/client/errors.ts";
+import type { BrokerConfig } from "../../../src/config/broker_config.ts";
+import { messageOf } from "../../../src/core/errors.ts";
+import type { MetadataImage } from "../../../src/metadata/image.ts";
+import { Node, type NodeOptions, type WatchedParts } from "../../../src/node/node.ts";
+import { RemoteStorage } from "../../../src/node/remote_storage.ts";
+import { DiskError } from "../../../src/platform/disk.ts";
+import type { Address } from "../../../src/platform/network/network.ts";
+import type { TierTimes } from "../../../src/tier/tier_times.ts";
+import { brokerAddress, type NodePlan } from "./cluster_plan.ts";
+import type { Death, Life } from "../life.ts";
+import type { Machine } from "../machine.ts";
+import { SimLogger } from "../sim_logger.ts";
+import type { Bucket } from "../store/bucket.ts";
+import type { World } from "../world.ts";
+
+/** What a node is doing. */
+export type NodeState = "down" | "starting" | "up" | "stopping";
+
+export interface SimNodeOptions {
+  readonly plan: NodePlan;
+  readonly newConfig: () => BrokerConfig;
+  /** Where closed segments go; null, or not there, for nowhere. */
+  readonly bucket?: Bucket | null;
+}
+
+/** A node has days and hours that last seconds. */
+const TIMES: TierTimes = { copyMs: 10_000, sweepMs: 20_000, listingMs: 6_000 };
+
+export class SimNode {
+  readonly machine: Machine;
+  readonly plan: NodePlan;
+  /** Where clients find it, when it is a broker. */
+  readonly address: Address;
+  /** How it last ended; null once it is known to be in sync again. */
+  unclean: Death | null = null;
+  starts = 0;
+  /** Whether it stays in the cluster, is leaving it, or has left: then it is not restarted. */
+  membership: "stays" | "leaving" | "left" = "stays";
+  readonly #world: World;
+  readonly #newConfig: () => BrokerConfig;
+  readonly #bucket: Bucket | null;
+  #state: NodeState = "down";
+  #node: Node | null = null;
+  #parts: WatchedParts | null = null;
+  /** Called when a process begins to take part in the cluster. */
+  onParts: (parts: WatchedParts) => void = () => {};
+  /** Called before a process starts, while the disk is as the last one left it. */
+  onStart: () => void = () => {};
+
+  constructor(world: World, machine: Machine, { plan, newConfig, bucket = null }: SimNodeOptions) {
+    this.#world = world;
+    this.machine = machine;
+    this.plan = plan;
+    this.address = brokerAddress(plan);
+    this.#newConfig = newConfig;
+    this.#bucket = bucket;
+  }
+
+  /** The committed metadata that the process acts on; null when none runs. */
+  get image(): MetadataImage | null {
+    return this.#parts?.quorum.image ?? null;
+  }
+
+  /** What can be seen of the process from inside; null when none runs that takes part in the cluster. */
+  get parts(): WatchedParts | null {
+    return this.#parts;
+  }
+
+  /** The replicas of the broker that runs. */
+  get partitions(): Partition[] {
+    return [...this.#parts?.broker?.partitions() ?? []];
+  }
+
+  /** Whether its controller leads the quorum, as far as it knows. */
+  get isActiveController(): boolean {
+    return this.#parts?.quorum.leadership.isActive === true;
+  }
+
+  /** The epoch of the broker's registration; -1 without one. */
+  get brokerEpoch(): number {
+    return this.#parts?.broker?.epoch ?? -1;
+  }
+
+  get state(): NodeState {
+    return this.#state;
+  }
+
+  /** Starts a process; it is up when clients can produce and consume, or down again when the disk does not let it. */
+  start(): void {
+    if (this.membership === "left") return;
+    this.onStart();
+    const { life, platform } = this.machine.boot();
+    this.machine.faults.errors = 0;
+    this.#state = "starting";
+    this.starts++;
+    const isExplained = () => this.machine.hasDiskTrouble || this.machine.wasDamaged;
+    const logger = new SimLogger(this.#world, life, isExplained);
+    Node.start({
+      platform,
+      config: this.#newConfig(),
+      logger,
+      hostName: this.machine.host,
+      ...this.#storage(life),
+      onFailure: (error) => this.#onFailure(error, life),
+      onParts: (parts) => this.#onParts(parts, life),
+    }).then(
+      (node) => this.#onStarted(node, life),
+      (error: unknown) => this.#onStartFailed(error, life),
+    );
+  }
+
+  #storage(life: Life): Pick<NodeOptions, "remoteStorage"> {
+    const store = this.#bucket?.clientOf(life);
+    if (store === undefined) return {};
+    return { remoteStorage: (parts) => new RemoteStorage({ ...parts, store, times: TIMES }) };
+  }
+
+  #onParts(parts: WatchedParts, life: Life): void {
+    if (!life.alive) return;
+    this.#parts = parts;
+    this.onParts(parts);
+  }
+
+  /** The node cannot continue; its process ends, as the executable does. */
+  #onFailure(error: unknown, life: Life): void {
+    if (!life.alive) return;
+    this.#world.findings.require(
+      this.machine.hasDiskTrouble,
+      "nothing goes wrong without a fault",
+      () => `${life.name} cannot go on: ${error instanceof Error ? error.stack : messageOf(error)}`,
+    );
+    this.crash("process");
+  }
+
+  #onStarted(node: Node, life: Life): void {
+    if (!life.alive) return;
+    this.#node = node;
+    this.#state = "up";
+    this.#world.scheduler.note(life.name, "is up");
+  }
+
+  #onStartFailed(error: unknown, life: Life): void {
+    if (!life.alive) return;
+    // A new node that finds no other for half a minute ends (seed 111053). When all is well it must get in, or the
+    // cluster stays incomplete.
+    const isAlone = error instanceof UnreachableError;
+    const isExplained = error instanceof DiskError && this.machine.hasDiskTrouble;
+    if (!isAlone && !isExplained) {
+      const text = error instanceof Error ? error.stack ?? error.message : messageOf(error);
+      this.#world.findings.report("a node starts", `${life.name}: ${text}`);
+    }
+    this.crash("process");
+  }
+
+  /** Ends the process in the usual way; it is down some time later. */
+  stop(): void {
+    const { life } = this.machine;
+    if (this.#node === null || life === null) return this.crash("process");
+    this.#state = "stopping";
+    this.#node.stop().then(
+      () => this.#onStopped(life),
+      (error: unknown) => {
+        if (life.alive) this.#world.onUncaught(error, `${life.name} stopping`);
+      },
+    );
+  }
+
+  #onStopped(life: Life): void {
+    if (!life.alive) return;
+    this.#world.scheduler.note(life.name, "has stopped");
+    // Its disk may have failed it until the last moment.
+    this.unclean ??= "process";
+    this.#end("process");
+  }
+
+  /** Empties the disk; only while no process runs. */
+  wipe(): void {
+    this.#world.scheduler.note(this.machine.host, "is wiped");
+    this.machine.medium.wipe();
+    this.#world.powerCuts++;
+    this.unclean = "power";
+  }
+
+  /** Ends the process at once. */
+  crash(how: Death): void {
+    if (this.unclean !== "power") this.unclean = how;
+    this.#end(how);
+  }
+
+  #end(how: Death): void {
+    this.#world.onCrash();
+    this.machine.crash(how);
+    this.#node = null;
+    this.#parts = null;
+    this.#state = "down";
+    this.#world.ends++;
+    if (how === "power") this.#world.powerCuts++;
+  }
+}

@@ -1,0 +1,132 @@
+/** An open file of a simulated process. */
+
+import { assert } from "../../../src/core/assert.ts";
+import { DiskError, type DiskFile } from "../../../src/platform/disk.ts";
+import type { FileContent } from "./file_content.ts";
+import type { SimDisk } from "./sim_disk.ts";
+
+export class SimFile implements DiskFile {
+  readonly path: string;
+  readonly #disk: SimDisk;
+  readonly #content: FileContent;
+  #closed = false;
+  /** A sync has failed: data written before are lost permanently, and no later sync may report otherwise. */
+  #syncFailed = false;
+  readonly isCached?: (position: number, length: number) => boolean;
+
+  constructor(disk: SimDisk, path: string, content: FileContent) {
+    this.#disk = disk;
+    this.path = path;
+    this.#content = content;
+    const { life, makesCalls, faults } = disk.world;
+    life.openFiles++;
+    if (!makesCalls) return;
+    this.isCached = (position, length) =>
+      length > 0 && position + length <= content.size && !content.isEvicted && faults.caches();
+  }
+
+  get size(): number {
+    return this.#content.size;
+  }
+
+  write(bytes: Uint8Array, position: number): void {
+    this.#mustBeOpen("write");
+    const { medium, faults } = this.#disk.world;
+    this.#disk.begin("write", "write", this.path, () => {
+      const part = bytes.subarray(0, faults.partOf(bytes.length));
+      if (part.length > 0) this.#put(part, position);
+    });
+    if (bytes.length === 0) return;
+    const growth = Math.max(0, position + bytes.length - this.#content.size);
+    if (growth > medium.freeBytes) {
+      faults.errors++;
+      throw new DiskError("no-space", this.path, `write ${this.path}: no space is left on the disk`);
+    }
+    this.#put(bytes, position);
+  }
+
+  async writeAside(bytes: Uint8Array, position: number): Promise<void> {
+    this.#mustBeOpen("write");
+    await this.#disk.pause("sync", this.path);
+    this.write(bytes, position);
+  }
+
+  #put(bytes: Uint8Array, position: number): void {
+    const { size } = this.#content;
+    this.#content.write(bytes, position);
+    this.#disk.onResized(this.#content, size);
+  }
+
+  readNow(target: Uint8Array, position: number): number {
+    this.#mustBeOpen("read");
+    this.#disk.begin("read", "read", this.path);
+    return this.#content.read(target, position);
+  }
+
+  /** What the system reads that sends the file: it may have been closed meanwhile. */
+  readSent(target: Uint8Array, position: number): number {
+    this.#disk.begin("read", "send", this.path);
+    return this.#content.read(target, position);
+  }
+
+  async read(target: Uint8Array, position: number): Promise<number> {
+    this.#mustBeOpen("read");
+    await this.#disk.pause("read", this.path);
+    this.#disk.begin("read", "read", this.path);
+    return this.#content.read(target, position);
+  }
+
+  truncate(size: number): void {
+    this.#mustBeOpen("truncate");
+    this.#cut(size);
+  }
+
+  /** It may be closed meanwhile. */
+  async shrink(size: number): Promise<void> {
+    this.#mustBeOpen("truncate");
+    await this.#disk.pause("sync", this.path);
+    this.#cut(size);
+  }
+
+  #cut(size: number): void {
+    this.#disk.begin("write", "truncate", this.path);
+    const before = this.#content.size;
+    if (size === before) return;
+    this.#content.truncate(size);
+    this.#disk.onResized(this.#content, before);
+  }
+
+  async sync(): Promise<void> {
+    this.#mustBeOpen("sync");
+    const upTo = this.#content.changeCount;
+    await this.#disk.pause("sync", this.path);
+    try {
+      this.#disk.begin("sync", "sync", this.path);
+      if (this.#syncFailed) throw new DiskError("io", this.path, `sync ${this.path}: an earlier sync failed`);
+    } catch (error) {
+      if (this.#disk.world.life.alive) this.#onSyncFailed(upTo);
+      throw error;
+    }
+    this.#content.sync(upTo);
+  }
+
+  #onSyncFailed(upTo: number): void {
+    if (!this.#syncFailed && this.#disk.world.faults.forgets()) this.#content.dropUnsynced(upTo);
+    this.#syncFailed = true;
+  }
+
+  close(): void {
+    if (!this.#closed) this.#disk.world.life.openFiles--;
+    this.#closed = true;
+  }
+
+  #mustBeOpen(action: string): void {
+    if (this.#closed) throw new DiskError("io", this.path, `${action} ${this.path}: the file is closed`);
+  }
+}
+
+/** Reads part of a file as it is when that is sent. */
+export function readSent(file: DiskFile, target: Uint8Array, position: number): number {
+  assert(file instanceof SimFile, "a file that is sent is one of this machine");
+  return file.readSent(target, position);
+}

@@ -1,0 +1,115 @@
+/** Copies that come back: the disk of one node, and what a store has from the time that a restore has discarded. */
+
+import type { Prng } from "../../../src/core/prng.ts";
+import { storeUseOf } from "../../../src/metadata/store_use.ts";
+import { METADATA_LOG } from "../../../src/quorum/files/metadata_log.ts";
+import { claimKey, encodeClaim } from "../../../src/tier/history/claim.ts";
+import { newObjectId } from "../../../src/tier/history/history.ts";
+import { startKey } from "../../../src/tier/catalogue/object_keys.ts";
+import type { SimCluster } from "../cluster/sim_cluster.ts";
+import { Directory } from "../disk/directory.ts";
+import { FileContent } from "../disk/file_content.ts";
+import { LOG_DIRS } from "../cluster/node_config.ts";
+import type { SimNode } from "../cluster/sim_node.ts";
+import { putStranger, tieredPartitions } from "../store/stranger_segments.ts";
+import type { World } from "../world.ts";
+import type { FaultInjector } from "./fault_injector.ts";
+
+export class RestoredCopies {
+  readonly #world: World;
+  readonly #cluster: SimCluster;
+  readonly #injector: FaultInjector;
+
+  constructor(world: World, cluster: SimCluster, injector: FaultInjector) {
+    this.#world = world;
+    this.#cluster = cluster;
+    this.#injector = injector;
+  }
+
+  /**
+   * A node's disk is set back to a snapshot of some seconds ago, while the cluster has gone on. A controller keeps its
+   * metadata log: it would vote twice otherwise.
+   */
+  restoreNode(node: SimNode, prng: Prng): void {
+    const { machine: { medium, host }, plan } = node;
+    if (this.#cluster.loses.together || node.state !== "up") return;
+    const { root } = medium;
+    const snapshot = copyOf(root);
+    this.#injector.later(prng.pick([300, 2000, 6000]), () => {
+      if (medium.root !== root || node.state === "down" || !this.#cluster.mayEnd(node, "power")) return;
+      node.crash("power");
+      this.#world.scheduler.note(host, "is restored from a snapshot");
+      const data = snapshot.get(LOG_DIRS[0].slice(1));
+      const metadata = medium.entryAt(`${LOG_DIRS[0]}/${METADATA_LOG}`);
+      if (plan.roles.includes("controller") && data instanceof Directory && metadata !== undefined) {
+        place(data, METADATA_LOG, metadata);
+      }
+      medium.root = snapshot;
+      medium.powerCut(prng);
+      this.#injector.revive(node, prng);
+    });
+  }
+
+  /**
+   * The store gets what another copy of the cluster has stored in a term of its own: other records at the same offsets,
+   * later starts, and perhaps the claim that it released when it stopped.
+   */
+  addOtherHistory(prng: Prng): void {
+    const { bucket, newestImage: image } = this.#cluster;
+    const terms = image === null ? [] : storeUseOf(image).terms;
+    if (bucket === null || image === null || terms.length === 0) return;
+    const term = terms.at(-1)!.slice(0, 5) + "fffffff";
+    for (const { partition, endOffset, leaderEpoch } of tieredPartitions(this.#cluster)) {
+      const baseOffset = prng.below(endOffset + 1);
+      putStranger(bucket, partition, { term, baseOffset, epoch: leaderEpoch + prng.below(2), prng });
+      if (prng.chance(0.5)) continue;
+      bucket.putStranger(
+        startKey(partition, baseOffset, newObjectId({ term, lastCrc: 0 }, prng)),
+        new Uint8Array(0),
+      );
+    }
+    if (prng.chance(0.5)) return;
+    const claim = { terms: [term], renewal: String(prng.below(1e9)), renewalMs: 1_000, takeover: null };
+    bucket.putStranger(claimKey(image.clusterId), encodeClaim({ ...claim, state: "released" }));
+  }
+
+  /**
+   * All nodes start from snapshots of this moment. The original has gone on in the same term, and has stored segments
+   * behind the ends of the logs, with the leader epochs that the copy will use too.
+   */
+  restoreCluster(prng: Prng): void {
+    const { bucket, newestImage: image, staying } = this.#cluster;
+    const term = image === null ? undefined : storeUseOf(image).terms.at(-1);
+    const mayEnd = (node: SimNode) => node.state === "up" && this.#cluster.mayEnd(node, "process");
+    if (bucket === null || term === undefined || !this.#cluster.isWhole || !staying.every(mayEnd)) return;
+    // An empty log goes on behind whatever its store has.
+    const partitions = tieredPartitions(this.#cluster).filter(({ isEverywhere }) => isEverywhere);
+    for (const node of staying) node.crash("process");
+    for (const { partition, endOffset: baseOffset, leaderEpoch } of partitions) {
+      putStranger(bucket, partition, { term, baseOffset, epoch: leaderEpoch + prng.below(3), prng });
+    }
+    for (const node of staying) this.#injector.revive(node, prng);
+  }
+}
+
+/** A copy in which everything is durable. */
+function copyOf(directory: Directory): Directory {
+  const copy = new Directory();
+  for (const [name, entry] of directory.entries()) {
+    place(copy, name, entry instanceof Directory ? copyOf(entry) : copyOfFile(entry));
+  }
+  return copy;
+}
+
+function copyOfFile(file: FileContent): FileContent {
+  const copy = new FileContent();
+  copy.write(file.view(), 0);
+  copy.sync(copy.changeCount);
+  copy.modifiedMs = file.modifiedMs;
+  return copy;
+}
+
+function place(directory: Directory, name: string, entry: Directory | FileContent): void {
+  directory.set(name, entry, "now");
+  directory.set(name, entry, "disk");
+}

@@ -1,0 +1,71 @@
+/** The way from one machine to another: how long it takes, and whether anything arrives at all. */
+
+import type { Prng } from "../../../src/core/prng.ts";
+
+/** How a link behaves for a while. Times are microseconds. */
+export interface LinkConduct {
+  readonly latencyUs: readonly [number, number];
+  /** How often something takes as long as {@link slowUs}. */
+  readonly slowChance: number;
+  readonly slowUs: number;
+  /** How much goes through in a microsecond, in bytes. */
+  readonly bytesPerUs: number;
+  /** How often a write arrives in two pieces. */
+  readonly splitChance: number;
+  /** How often a datagram is lost; connections send again what was. */
+  readonly lossChance: number;
+}
+
+/** A local network at its best. */
+export const soundLink: LinkConduct = {
+  latencyUs: [50, 250],
+  slowChance: 0,
+  slowUs: 0,
+  bytesPerUs: 1000,
+  splitChance: 0,
+  lossChance: 0.01,
+};
+
+export class Link {
+  conduct: LinkConduct = soundLink;
+  /** Nothing arrives while a link is cut; what was sent is sent again until it does. */
+  cut = false;
+  /** The hosts at its two ends. */
+  readonly from: string;
+  readonly to: string;
+  readonly #prng: Prng;
+
+  constructor(from: string, to: string, prng: Prng) {
+    this.from = from;
+    this.to = to;
+    this.#prng = prng;
+  }
+
+  /** The latency for this number of bytes. */
+  latencyUs(bytes: number): number {
+    const { latencyUs: [from, to], slowChance, slowUs, bytesPerUs } = this.conduct;
+    const us = from + this.#prng.below(to - from + 1) + Math.ceil(bytes / bytesPerUs);
+    return slowChance > 0 && this.#prng.chance(slowChance) ? us + this.#prng.below(slowUs + 1) : us;
+  }
+
+  /** Where a write of `bytes` is split in two; 0 when it is not. */
+  splitAt(bytes: number): number {
+    const { splitChance } = this.conduct;
+    return bytes > 1 && splitChance > 0 && this.#prng.chance(splitChance)
+      ? 1 + this.#prng.below(bytes - 1)
+      : 0;
+  }
+
+  /** Whether a datagram that is sent now never arrives. */
+  losesDatagram(): boolean {
+    return this.#prng.chance(this.conduct.lossChance);
+  }
+
+  /** How long until something is sent again that did not arrive for the `attempt`th time. */
+  resendUs(attempt: number): number {
+    return 200_000 * 2 ** Math.min(attempt, 4) + this.#prng.below(50_000);
+  }
+}
+
+/** How long a sender tries until it takes its peer for lost, in microseconds. */
+export const GIVE_UP_US = 15_000_000;

@@ -1,0 +1,314 @@
+/**
+ * One run: a cluster and its clients from a seed. First the chosen faults happen. Then they end, and all clients must
+ * make progress. At the end the remaining data is checked against all guarantees.
+ */
+
+import { invariants } from "../../src/core/assert.ts";
+import { debugging } from "../../src/core/debugging.ts";
+import type { Prng } from "../../src/core/prng.ts";
+import { BoundsCheck } from "./checks/bounds_check.ts";
+import { checkFiles } from "./checks/check_files.ts";
+import { checkLogs } from "./checks/check_logs.ts";
+import { ClusterWatch } from "./checks/cluster_watch.ts";
+import { unlevelReplicas, unlikeEpochs } from "./checks/replica_likeness.ts";
+import { damagedPartitions, orphansIn, uncopiedSegments } from "./checks/deletion/tier_check.ts";
+import { describePlan, drawCluster } from "./cluster/cluster_plan.ts";
+import { buildCluster } from "./cluster/build_cluster.ts";
+import type { SimCluster } from "./cluster/sim_cluster.ts";
+import { FaultInjector } from "./faults/fault_injector.ts";
+import {
+  clusterKinds,
+  damageKinds,
+  type FaultKind,
+  faultKinds,
+  nodeKinds,
+  objectKinds,
+  storeKinds,
+} from "./faults/fault_kinds.ts";
+import type { SimNode } from "./cluster/sim_node.ts";
+import type { Finding } from "./findings.ts";
+import type { Host } from "./scheduler.ts";
+import { Transcript } from "./transcript.ts";
+import { type ClientChoice, Workload } from "./workload.ts";
+import { World } from "./world.ts";
+
+/** What is run. */
+export interface RunOptions {
+  readonly seed: number;
+  /** How long faults happen, in virtual seconds. */
+  readonly seconds: number;
+  /** How many nodes there are, 1 unless set. */
+  readonly nodes?: number;
+  /** The possible faults; each run picks some of these. */
+  readonly kinds?: readonly FaultKind[];
+  /** The exact faults, instead of a choice. */
+  readonly exactly?: readonly FaultKind[];
+  /** Whether the cluster has an object store in any case; some have one unless set. */
+  readonly tiered?: boolean;
+  /** The clients that use the cluster; all kinds unless set. */
+  readonly clients?: ClientChoice;
+  /** How many lines of the transcript are kept. */
+  readonly keepLines?: number;
+}
+
+/** How it went. */
+export interface RunResult {
+  readonly seed: number;
+  /** What the cluster was made of. */
+  readonly shape: string;
+  readonly kinds: readonly FaultKind[];
+  readonly finding: Finding | null;
+  readonly hash: string;
+  readonly virtualUs: number;
+  readonly events: number;
+  readonly lines: readonly string[];
+  /** How often nodes were started. */
+  readonly starts: number;
+}
+
+/** How long any operation may take in a cluster without faults, in virtual microseconds. */
+const PROGRESS_TIMEOUT_US = 120e6;
+/** The same for gossip. */
+const GOSSIP_TIMEOUT_US = 2e6;
+
+/** The interval of checks whether a phase is complete, in virtual microseconds. */
+const CHECK_INTERVAL_US = 20_000;
+
+/** Runs a seed to its end, or to the first finding. */
+export async function simulate(host: Host, options: RunOptions): Promise<RunResult> {
+  const transcript = new Transcript(options.keepLines ?? 0);
+  const world = new World(host, options.seed, transcript);
+  host.onUncaught((error) => world.onUncaught(error, "somewhere"));
+  invariants.onBroken = (error) => world.onInvariant(error);
+  debugging.overwritesRequests = true;
+  const run = new Run(world, options);
+  try {
+    await run.all();
+  } catch (error) {
+    world.onUncaught(error, "the run");
+  } finally {
+    invariants.onBroken = () => {};
+  }
+  return {
+    seed: options.seed,
+    shape: describePlan(run.cluster.plan),
+    kinds: run.kinds,
+    finding: world.findings.first,
+    hash: transcript.hash,
+    virtualUs: world.scheduler.nowUs,
+    events: world.scheduler.events,
+    lines: transcript.lines(),
+    starts: run.cluster.starts,
+  };
+}
+
+class Run {
+  readonly cluster: SimCluster;
+  readonly kinds: readonly FaultKind[];
+  readonly #world: World;
+  readonly #seconds: number;
+  readonly #prng: Prng;
+  readonly #workload: Workload;
+  readonly #watch: ClusterWatch;
+  readonly #bounds: BoundsCheck;
+  #hasLeft = () => true;
+
+  constructor(world: World, options: RunOptions) {
+    const { nodes = 1, seconds, exactly, kinds } = options;
+    this.#world = world;
+    this.#prng = world.prng.fork();
+    this.#seconds = seconds;
+    const plan = drawCluster(this.#prng.fork(), nodes, options.tiered);
+    const usual = [
+      ...nodeKinds,
+      ...(nodes === 1 ? [] : [...clusterKinds, ...damageKinds]),
+      ...(plan.isTiered ? [...storeKinds, ...objectKinds] : []),
+    ];
+    const shares = nodes === 1 ? [0.2, 0.4, 0.7] : [0.12, 0.25, 0.5];
+    const drawn = drawKinds(world.prng.fork(), kinds ?? usual, shares);
+    this.kinds = exactly ?? drawn;
+    const losesDisks = this.kinds.includes("wipe") || this.kinds.includes("restored-node");
+    this.cluster = buildCluster(world, plan, this.#prng.fork(), losesDisks);
+    this.#workload = new Workload(world, this.cluster, this.#prng.fork(), {
+      kinds: this.kinds,
+      clients: options.clients,
+    });
+    this.#watch = new ClusterWatch(world, this.cluster, this.#workload.context);
+    this.#bounds = new BoundsCheck(world, this.cluster);
+  }
+
+  async all(): Promise<void> {
+    this.#world.scheduler.note("run", describePlan(this.cluster.plan), this.kinds.join(" "));
+    const steps = [
+      () => this.#setUp(),
+      () => this.#faults(),
+      () => this.#recover(),
+      () => this.#finish(),
+      () => this.#checkAtRest(),
+    ];
+    for (const step of steps) {
+      await step();
+      if (this.#world.findings.first !== null) return;
+    }
+  }
+
+  /** Waits until a condition holds; a timeout is a finding. */
+  async #await(
+    what: string,
+    isDone: () => boolean,
+    detail: () => string = () => "",
+    patienceUs = PROGRESS_TIMEOUT_US,
+  ): Promise<void> {
+    const done = await this.#world.runFor(patienceUs, isDone);
+    if (!done) this.#world.findings.report(`without faults ${what}`, detail());
+  }
+
+  /** The same condition, checked less often than after each event. */
+  #nowAndThen(isDone: () => boolean): () => boolean {
+    let nextUs = 0;
+    let done = false;
+    return () => {
+      const { nowUs } = this.#world.scheduler;
+      if (done || nowUs < nextUs) return done;
+      nextUs = nowUs + CHECK_INTERVAL_US;
+      return done = isDone();
+    };
+  }
+
+  /** Waits until a search finds nothing any more. */
+  async #awaitNone(what: string, find: () => readonly string[], patienceUs?: number): Promise<void> {
+    const isDone = this.#nowAndThen(() => find().length === 0);
+    await this.#await(what, isDone, () => find().join("; "), patienceUs);
+  }
+
+  async #awaitStart(): Promise<void> {
+    await this.#await("nodes start", () => this.cluster.areUp, () => this.cluster.states);
+  }
+
+  async #setUp(): Promise<void> {
+    this.#watch.begin();
+    this.#bounds.begin();
+    for (const node of this.cluster.nodes) if (!node.plan.joinsLate) node.start();
+    await this.#awaitStart();
+    let done = false;
+    this.#world.spawn("setting up", async () => {
+      await this.#workload.createTopics();
+      done = true;
+    });
+    await this.#await("topics are created", () => done);
+    if (this.#world.findings.first === null) this.#workload.begin();
+  }
+
+  async #faults(): Promise<void> {
+    const injector = new FaultInjector(this.#world, this.cluster, this.#prng.fork());
+    injector.begin(this.kinds, this.cluster.nodes.length === 1 ? 1 : this.#prng.pick([1, 2, 3]));
+    for (const node of this.cluster.nodes) {
+      if (!node.plan.joinsLate) continue;
+      injector.startLater(node, this.#prng.below(this.#seconds * 1000));
+    }
+    const leaver = this.cluster.nodes.at(-1)!;
+    const mayLeave = this.cluster.mayShrink && this.#workload.context.movesReplicas;
+    if (mayLeave && this.#prng.chance(0.3)) this.#hasLeft = this.#workload.takeOut(leaver);
+    await this.#world.runFor(this.#seconds * 1e6);
+    if (this.#world.findings.first !== null) return;
+    this.#world.scheduler.note("run", "heals");
+    injector.heal();
+    this.#workload.onCalm();
+  }
+
+  async #recover(): Promise<void> {
+    // A process that stood still has put off what should have happened meanwhile.
+    const pauses = this.#world.machines.map(({ life }) => life?.pausedUntilUs ?? 0);
+    await this.#world.runFor(Math.max(0, ...pauses.map((untilUs) => untilUs - this.#world.scheduler.nowUs)));
+    await this.#await("a node can be removed", this.#hasLeft);
+    await this.#awaitStart();
+    await this.#awaitRepairs();
+    await this.#awaitSync();
+    this.#workload.onHealed();
+    await this.#awaitClients("clients get on");
+    if (this.cluster.mayLack && this.#prng.chance(0.5)) {
+      await this.#loseOne(this.#prng.pick(this.cluster.staying));
+    }
+    this.#workload.enter("draining");
+    await this.#awaitClients("clients finish");
+  }
+
+  /** All clients must make progress without any single node, however long it takes. */
+  async #loseOne(node: SimNode): Promise<void> {
+    if (this.#world.findings.first !== null) return;
+    this.#world.scheduler.note("run", "goes on without", node.machine.host);
+    const how = this.#prng.pick(["process", "power"] as const);
+    node.crash(this.cluster.damage.isEmpty ? how : "process");
+    this.#workload.onShorthanded();
+    await this.#awaitClients("clients get on without a node");
+    // One that leaves the cluster may have been started because it was given a replica.
+    if (node.state === "down") node.start();
+    await this.#awaitStart();
+    await this.#awaitSync();
+    this.#workload.onHealed();
+  }
+
+  #awaitRepairs(): Promise<void> {
+    return this.#awaitNone("damage is found and repaired", () => this.cluster.damage.unrepaired);
+  }
+
+  async #awaitSync(): Promise<void> {
+    const isWhole = this.#nowAndThen(() => this.cluster.isWhole);
+    await this.#await("replicas get in sync", isWhole, () => this.cluster.lagging.join("; "));
+    await this.#awaitNone("nodes know who lives", () => this.cluster.strangers, GOSSIP_TIMEOUT_US);
+    await this.#awaitNone("controllers vote", () => this.cluster.observers);
+    await this.#await("connections deliver", this.#nowAndThen(() => !this.#world.fabric.isRetransmitting));
+  }
+
+  async #awaitClients(what: string): Promise<void> {
+    await this.#awaitNone(what, this.#workload.unsettled);
+  }
+
+  async #finish(): Promise<void> {
+    this.#workload.enter("over");
+    let done = false;
+    this.#world.spawn("checking logs", async () => {
+      await this.#workload.look();
+      await checkLogs(this.#workload.clientOptions("checker"));
+      await this.#workload.checkTransactions();
+      done = true;
+    });
+    await this.#await("all logs can be read", () => done);
+    await this.#awaitRepairs();
+    await this.#awaitNone("replicas are level", () => unlevelReplicas(this.cluster));
+    const unlike = unlikeEpochs(this.cluster);
+    this.#world.findings.require(
+      unlike.length === 0,
+      "replicas know the same leader epochs",
+      () => unlike.join("; "),
+    );
+    if (this.cluster.bucket !== null) {
+      await this.#awaitNone("closed segments are copied", () => uncopiedSegments(this.cluster));
+      await this.#awaitNone("the store has only what somebody needs", () => orphansIn(this.cluster));
+      await this.#awaitNone("the store is repaired", () => damagedPartitions(this.cluster));
+    }
+    this.#watch.checkConnections();
+    await this.#awaitNone("nothing is left of what clients wanted", () => this.#bounds.leftOver);
+  }
+
+  async #checkAtRest(): Promise<void> {
+    const nodes = this.cluster.staying;
+    for (const node of nodes.toReversed()) {
+      node.stop();
+      await this.#await("a node stops", () => node.state === "down", () => node.machine.host);
+    }
+    const { topics } = this.#workload.context;
+    for (const node of nodes) {
+      checkFiles(this.#world, node, {
+        compacts: (topic) => topics.mayCompact(topic),
+        isFlipped: (file) => this.cluster.damage.isFlipped(file),
+      });
+    }
+  }
+}
+
+/** Draws some of the kinds: in one run a few, in another many. */
+function drawKinds(prng: Prng, from: readonly FaultKind[], shares: readonly number[]): FaultKind[] {
+  const share = prng.pick(shares);
+  return faultKinds.filter((kind) => prng.chance(share) && from.includes(kind));
+}

@@ -1,0 +1,42 @@
+/** A broker reports in which log directories its replicas are (KIP-858). */
+
+import assert from "node:assert/strict";
+import type { ControllerChannel } from "../../../../src/broker/controller_link/controller_channel.ts";
+import { DirectoryAssignments } from "../../../../src/broker/disks/directory_assignments.ts";
+import type { Partition } from "../../../../src/broker/replica/partition.ts";
+import type { Uuid } from "../../../../src/core/ids.ts";
+import { silentLogger } from "../../../../src/core/logger.ts";
+import { ZERO_UUID } from "../../../../src/core/bytes/uuid.ts";
+import type { MetadataChange } from "../../../../src/metadata/change.ts";
+import type { MetadataImage } from "../../../../src/metadata/image.ts";
+import type { AssignReplicasToDirsRequest } from "../../../../src/protocol/messages/73_assign_replicas_to_dirs.ts";
+import { ManualTime } from "../../../harness/log_world.ts";
+
+Deno.test("an upgrade that brings directories has all replicas reported, although no topic changes", async () => {
+  const [topicId, directory] = ["t" as Uuid, "d" as Uuid];
+  const topic = { id: topicId, name: "t", partitions: [{ replicas: [1], directories: [ZERO_UUID] }] };
+  const sent: AssignReplicasToDirsRequest[] = [];
+  const channel = {
+    send: (_: unknown, request: AssignReplicasToDirsRequest) => {
+      sent.push(request);
+      return Promise.resolve({ errorCode: 0 });
+    },
+  };
+  const assignments = new DirectoryAssignments({
+    channel: channel as unknown as ControllerChannel,
+    logger: silentLogger,
+    timers: new ManualTime(),
+    broker: () => ({ id: 1, epoch: 5 }),
+    image: () => ({ topics: { byId: new Map([[topicId, topic]]) } }) as unknown as MetadataImage,
+    find: () => ({}) as Partition,
+    directoryOf: () => directory,
+  });
+  assignments.onMetadata({ topics: new Map(), features: true } as unknown as MetadataChange);
+  for (let turn = 0; turn < 20; turn++) await Promise.resolve();
+  const partitions = [{ partitionIndex: 0 }];
+  assert.deepEqual(sent, [{
+    brokerId: 1,
+    brokerEpoch: 5,
+    directories: [{ id: directory, topics: [{ topicId, partitions }] }],
+  }]);
+});

@@ -1,0 +1,38 @@
+/** Disks that take very long are noticed by what is synced anyway. */
+
+import assert from "node:assert/strict";
+import { SlowDisks } from "../../../../src/broker/disks/slow_disks.ts";
+import { BrokerConfig } from "../../../../src/config/broker_config.ts";
+import { silentLogger } from "../../../../src/core/logger.ts";
+import { DiskLatency } from "../../../../src/log/files/disk_latency.ts";
+import { ManualTime } from "../../../harness/log_world.ts";
+
+Deno.test("a disk is slow while a sync takes too long, and well again when it was quick for a while", async () => {
+  const time = new ManualTime();
+  const config = BrokerConfig.of({ "log.dir.slow.ms": 2000 });
+  const latency = new DiskLatency(time.clock);
+  const seen: string[] = [];
+  const disks: SlowDisks = new SlowDisks({
+    directories: [{ path: "/a", latency }, { path: "/b", latency: new DiskLatency(time.clock) }],
+    clock: time.clock,
+    timers: time,
+    logger: silentLogger,
+    slowMs: () => config.get("log.dir.slow.ms"),
+    onChange: () => seen.push(disks.paths.join()),
+  });
+  const pass = (ms: number) => {
+    for (let passed = 0; passed < ms; passed += 500) time.advance(500);
+  };
+  const sync = latency.time(time.sleep(10_000));
+  pass(1500);
+  assert.deepEqual(seen, []);
+  pass(500);
+  assert.deepEqual(seen, ["/a"], "nobody waits for the end of it");
+  pass(8000);
+  await sync;
+  pass(29_000);
+  assert.deepEqual(disks.paths, ["/a"]);
+  pass(3000);
+  assert.deepEqual(seen, ["/a", ""]);
+  disks.stop();
+});

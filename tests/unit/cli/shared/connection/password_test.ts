@@ -1,0 +1,24 @@
+import assert from "node:assert/strict";
+import { readPassword } from "../../../../../src/cli/shared/connection/password.ts";
+import { FakeProcess, platformWith } from "../../fake_process.ts";
+
+/** The passwords that one command reads from the same standard input. */
+async function passwordsIn(input: string | Uint8Array, count: number): Promise<string[]> {
+  const process = new FakeProcess({ args: [], input });
+  const context = { process, platform: platformWith(), command: "sluice" };
+  const place = { file: "-", flag: "--password-file", variable: "SLUICE_PASSWORD", question: "" };
+  const found: string[] = [];
+  while (found.length < count) found.push(await readPassword(place, context));
+  return found;
+}
+
+Deno.test("passwords on standard input are lines, however they were saved", async () => {
+  assert.deepEqual(await passwordsIn("first\r\nsecond\r\n", 2), ["first", "second"]);
+  assert.deepEqual(await passwordsIn("\ufeffpäss", 1), ["päss"]);
+  const wide = new Uint16Array([..."\ufeffpäss\r\n"].map((one) => one.charCodeAt(0)));
+  assert.deepEqual(await passwordsIn(new Uint8Array(wide.buffer), 1), ["päss"]);
+});
+
+Deno.test("a password on standard input that is no text is refused, not changed", async () => {
+  await assert.rejects(passwordsIn(new Uint8Array([0x70, 0xe4, 0x73, 0x73]), 1), /neither UTF-8 nor UTF-16/);
+});

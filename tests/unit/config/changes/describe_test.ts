@@ -1,0 +1,92 @@
+// What DescribeConfigs says beyond the golden answers of tests/golden/kafka_configs.json.
+
+import assert from "node:assert/strict";
+import { BrokerConfig } from "../../../../src/config/broker_config.ts";
+import {
+  type ConfigRow,
+  ConfigSource,
+  describeBroker,
+  describeGroup,
+  describeTopic,
+} from "../../../../src/config/changes/describe.ts";
+
+function rowOf(rows: readonly ConfigRow[], name: string): ConfigRow {
+  const row = rows.find((one) => one.name === name);
+  assert.ok(row, `${name} is described`);
+  return row;
+}
+
+Deno.test("a config of one listener is shown with the one it replaces, its secret hidden (KIP-226)", () => {
+  const config = BrokerConfig.of({ "ssl.keystore.type": "PEM" });
+  config.setOverrides(
+    new Map([
+      ["listener.name.tls.ssl.keystore.type", "PKCS12"],
+      ["listener.name.tls.ssl.keystore.password", "hunter2"],
+    ]),
+  );
+  const rows = describeBroker(config);
+  const type = rowOf(rows, "listener.name.tls.ssl.keystore.type");
+  assert.equal(type.value, "PKCS12");
+  assert.deepEqual(type.synonyms.map(({ name, value, source }) => [name, value, source]), [
+    ["listener.name.tls.ssl.keystore.type", "PKCS12", ConfigSource.dynamicBroker],
+    ["ssl.keystore.type", "PEM", ConfigSource.staticBroker],
+    ["ssl.keystore.type", "JKS", ConfigSource.default],
+  ]);
+  const password = rowOf(rows, "listener.name.tls.ssl.keystore.password");
+  assert.ok(password.isSensitive);
+  assert.equal(password.value, null);
+  assert.doesNotMatch(JSON.stringify(rows), /hunter2/);
+});
+
+Deno.test("a setting that no table knows is shown without its value: it could be a secret", () => {
+  const config = new BrokerConfig();
+  config.setOverrides(new Map([["a.plugin.password", "hunter2"]]));
+  const row = rowOf(describeBroker(config), "a.plugin.password");
+  assert.ok(row.isSensitive);
+  assert.doesNotMatch(JSON.stringify(row), /hunter2/);
+});
+
+Deno.test("numbers beyond 2^53 are shown with all their digits, also where a topic inherits them", () => {
+  const digits = "9007199254740993";
+  const config = BrokerConfig.of({ "log.retention.ms": digits });
+  config.setOverrides(new Map([["log.flush.interval.messages", ` +${digits}`]]));
+  const broker = describeBroker(config);
+  assert.equal(rowOf(broker, "log.retention.ms").value, digits);
+  assert.equal(rowOf(broker, "log.flush.interval.messages").value, digits);
+  const topic = describeTopic(config, new Map([["flush.ms", digits]]));
+  assert.equal(rowOf(topic, "flush.ms").value, digits);
+  assert.equal(rowOf(topic, "retention.ms").value, digits);
+});
+
+Deno.test("a throttle of replication has no default to fall back to, as in Kafka", () => {
+  const name = "leader.replication.throttled.rate";
+  const config = new BrokerConfig();
+  config.setOverrides(new Map([[name, "5"]]));
+  const { synonyms } = rowOf(describeBroker(config), name);
+  assert.deepEqual(synonyms, [{ name, value: "5", source: ConfigSource.dynamicBroker }]);
+});
+
+Deno.test("an internal config is shown only where it is set", () => {
+  const config = new BrokerConfig();
+  const names = (rows: readonly ConfigRow[]) => rows.map(({ name }) => name);
+  assert.ok(!names(describeTopic(config, new Map())).includes("internal.segment.bytes"));
+  assert.ok(
+    names(describeTopic(config, new Map([["internal.segment.bytes", "9"]]))).includes(
+      "internal.segment.bytes",
+    ),
+  );
+});
+
+Deno.test("the documentation of a config that changes nothing says so", () => {
+  const rows = describeBroker(new BrokerConfig());
+  assert.match(
+    rowOf(rows, "remote.log.manager.thread.pool.size").documentation,
+    /has no effect in Sluice yet\.$/,
+  );
+  assert.doesNotMatch(rowOf(rows, "log.segment.bytes").documentation, /has no effect/);
+});
+
+Deno.test("the documentation of a group's session timeout does not say that it changes nothing", () => {
+  const row = rowOf(describeGroup(new BrokerConfig(), new Map()), "consumer.session.timeout.ms");
+  assert.doesNotMatch(row.documentation, /has no effect/);
+});

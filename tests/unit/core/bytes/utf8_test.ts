@@ -1,0 +1,14 @@
+import assert from "node:assert/strict";
+import { decodeUtf8, encodeUtf8 } from "../../../../src/core/bytes/utf8.ts";
+import { Prng } from "../../../../src/core/prng.ts";
+
+Deno.test("texts are decoded as they were encoded, whichever of the same length were before them", () => {
+  const prng = new Prng(1);
+  const alphabets = ["ab", "abcdefghijklmnopqrstuvwxyz0123456789-._", "aé\u{1f980}\u0000"];
+  for (let round = 0; round < 20_000; round++) {
+    const letters = [...alphabets[prng.below(alphabets.length)]!];
+    const text = Array.from({ length: prng.below(70) }, () => letters[prng.below(letters.length)]).join("");
+    const bytes = encodeUtf8(`<${text}>`);
+    assert.equal(decodeUtf8(bytes, 1, bytes.length - 1), text);
+  }
+});

@@ -1,0 +1,41 @@
+import assert from "node:assert/strict";
+import { MOMENT_PATTERN, parseMoment } from "../../../../src/core/text/moment.ts";
+
+const iso = (text: string) => {
+  const ms = parseMoment(text);
+  return ms === null ? null : new Date(ms).toISOString();
+};
+
+Deno.test("a day and its midnight are one moment, and what names no zone is in UTC", () => {
+  const midnight = "2026-01-31T00:00:00.000Z";
+  for (const text of ["2026-01-31", "2026-01-31 00:00", "2026-01-31T00:00:00", "2026-01-31T01:00+01:00"]) {
+    assert.equal(iso(text), midnight, text);
+  }
+  assert.equal(iso("2026-01-31T12:34:56.789+0530"), "2026-01-31T07:04:56.789Z");
+  assert.equal(iso("2024-02-29T23:59:59.999999999Z"), "2024-02-29T23:59:59.999Z");
+});
+
+Deno.test("what does not exist is no moment", () => {
+  const wrong = [
+    "2026-02-30",
+    "2025-02-29",
+    "2026-13-01",
+    "2026-00-10",
+    "2026-01-31T24:00",
+    "2026-01-31T10:60",
+    "",
+  ];
+  for (
+    const text of [...wrong, "order 66", "66", "2026", "2026-1-31", "2026-01-31T10:00+25:00", "31.01.2026"]
+  ) {
+    assert.equal(parseMoment(text), null, text);
+  }
+});
+
+Deno.test("the pattern for schemas takes what is parsed", () => {
+  const pattern = new RegExp(`^${MOMENT_PATTERN}$`);
+  for (const text of ["2026-01-31", "2026-01-31 10:00", "2026-01-31T10:00:00.5Z", "2026-01-31T10:00+01"]) {
+    assert.match(text, pattern);
+    assert.notEqual(parseMoment(text), null, text);
+  }
+});

@@ -1,0 +1,263 @@
+/** Work on many things lets others have their turn; work on few does not wait for anybody. */
+
+import assert from "node:assert/strict";
+import { inOneTurn, RecentClients, runSteps, Stopped } from "../../../../src/core/work/runner.ts";
+import { begin, mapInGroups, mapSteps } from "../../../../src/core/work/steps.ts";
+import { Turns } from "../../../../src/core/work/turns.ts";
+
+Deno.test("many things are made in slices of a few milliseconds, in order; few at once", async () => {
+  let nowMs = 0;
+  let turns = 0;
+  const turnsTaken = new Turns();
+  const loop = {
+    clock: { monotonicMs: () => nowMs },
+    timers: { yield: () => (turns++, Promise.resolve()), turns: turnsTaken },
+  };
+  const work = { loop, what: "a test" };
+  const items = Array.from({ length: 1000 }, (_, index) => index);
+  const slowly = (item: number, index: number) => {
+    nowMs += 0.1;
+    return item * 2 + index;
+  };
+  assert.deepEqual(
+    runSteps(mapSteps(items.slice(0, 32), slowly), work),
+    items.slice(0, 32).map((one) => one * 3),
+  );
+  const made = runSteps(mapSteps(items, slowly), work);
+  assert.ok(made instanceof Promise);
+  assert.deepEqual(await made, items.map((one) => one * 3));
+  assert.ok(turns >= 10, `${turns} turns for 100 ms of work`);
+  assert.ok(
+    Array.isArray(runSteps(mapSteps(items, (one) => one), work)),
+    "a thousand quick ones need no second turn",
+  );
+});
+
+Deno.test("a slice of things that take a millisecond each ends after the one that fills it", async () => {
+  let nowMs = 0;
+  const turnsTaken = new Turns();
+  const loop = {
+    clock: { monotonicMs: () => nowMs },
+    timers: { yield: () => Promise.resolve(), turns: turnsTaken },
+  };
+  function* slowly() {
+    for (let index = 0; index < 50; index++) {
+      nowMs += index < 20 ? 0.001 : 1.5;
+      yield;
+    }
+  }
+  await runSteps(slowly(), { loop, what: "a test" });
+  const longestMs = turnsTaken.longest(nowMs).get("a test") ?? 0;
+  assert.ok(longestMs < 14, `a turn of ${longestMs} ms`);
+});
+
+Deno.test("work that is not cut is noted, also when it fails", () => {
+  let nowMs = 0;
+  const turns = new Turns();
+  const loop = {
+    clock: { monotonicMs: () => nowMs },
+    timers: { yield: () => Promise.resolve(), turns },
+  };
+  assert.equal(inOneTurn(loop, "a result", () => (nowMs += 10)), 10);
+  assert.throws(() =>
+    inOneTurn(loop, "an error", () => {
+      nowMs += 20;
+      throw new Error("no");
+    })
+  );
+  assert.deepEqual([...turns.longest(nowMs)], [["a result", 10], ["an error", 20]]);
+});
+
+Deno.test("what waits is begun in order, with turns for others, and waits together; a failure reaches the caller", async () => {
+  let nowMs = 0;
+  let turns = 0;
+  const loop = {
+    clock: { monotonicMs: () => nowMs },
+    timers: { yield: () => (turns++, Promise.resolve()) },
+  };
+  const work = { loop, what: "a test" };
+  const items = Array.from({ length: 100 }, (_, index) => index);
+  const waiting: (() => void)[] = [];
+  const slowly = (item: number) => {
+    nowMs += 1;
+    return new Promise<number>((resolve) => {
+      waiting.push(() => resolve(item));
+      if (waiting.length === items.length) { for (const end of waiting.reverse()) end(); }
+    });
+  };
+  const begun = runSteps(begin(items, slowly), work);
+  assert.deepEqual(await begun, items);
+  assert.ok(turns >= 20, `${turns} turns for 100 ms of work`);
+  const fail = (item: number) => {
+    nowMs += 1;
+    return item === 3 ? Promise.reject(new Error("the fourth")) : Promise.resolve(item);
+  };
+  await assert.rejects(async () => await runSteps(begin(items, fail), work), /the fourth/);
+});
+
+Deno.test("a few things that take long to begin do not share a turn, nor do those of a group", async () => {
+  for (const [count, turnsWanted] of [[1, 0], [20, 19], [100, 99]] as const) {
+    let nowMs = 0;
+    let turns = 0;
+    const loop = {
+      clock: { monotonicMs: () => nowMs },
+      timers: { yield: () => (turns++, Promise.resolve()) },
+    };
+    const items = Array.from({ length: count }, (_, index) => index);
+    const slowly = (item: number) => {
+      nowMs += 20;
+      return Promise.resolve(item);
+    };
+    assert.deepEqual(await runSteps(mapInGroups(items, slowly), { loop, what: "a test" }), items);
+    assert.ok(turns >= turnsWanted, `${turns} turns between ${count} things of 20 ms`);
+  }
+});
+
+Deno.test("steps give what they return, at once where they are little work", async () => {
+  let nowMs = 0;
+  const loop = { clock: { monotonicMs: () => nowMs }, timers: { yield: () => Promise.resolve() } };
+  function* sum(eachMs: number) {
+    let total = 0;
+    for (let at = 1; at <= 100; at++) {
+      nowMs += eachMs;
+      total += at;
+      yield;
+    }
+    return total;
+  }
+  assert.equal(runSteps(sum(0), { loop, what: "a test" }), 5050);
+  const later = runSteps(sum(1), { loop, what: "a test" });
+  assert.ok(later instanceof Promise);
+  assert.equal(await later, 5050);
+});
+
+Deno.test("what begins in a turn that others have made long soon waits for its own", async () => {
+  let nowMs = 0;
+  const nextTurn: (() => void)[] = [];
+  const yields: (() => void)[] = [];
+  const loop = {
+    clock: { monotonicMs: () => nowMs },
+    timers: {
+      yield: () => new Promise<void>((resolve) => yields.push(resolve)),
+      turns: new Turns((task) => nextTurn.push(task)),
+    },
+  };
+  const items = Array.from({ length: 40 }, (_, index) => index);
+  const slowly = (item: number) => (nowMs += 0.1, item);
+  const begin = () => runSteps(mapSteps(items, slowly), { loop, what: "a test" });
+  const begun = Array.from({ length: 20 }, begin);
+  assert.ok(nowMs < 4 + 20, `a turn of ${nowMs} ms`);
+  assert.ok(begun.slice(1).every((one) => one instanceof Promise));
+  for (let turn = 0; turn < yields.length; turn++) {
+    yields[turn]!();
+    await Promise.resolve();
+  }
+  assert.deepEqual(await Promise.all(begun), begun.map(() => items));
+  nextTurn.shift()!();
+  assert.equal(loop.timers.turns.spentMs, 0);
+});
+
+Deno.test("the time in which groups wait, for the disk or for others, is not told of as one long turn", async () => {
+  let nowMs = 0;
+  const turns = new Turns();
+  const loop = {
+    clock: { monotonicMs: () => nowMs },
+    timers: { yield: () => Promise.resolve(), turns },
+  };
+  const answer = async (item: number) => {
+    nowMs += 0.1;
+    await new Promise((resolve) => setTimeout(resolve, 0));
+    nowMs += 10;
+    return item;
+  };
+  const items = Array.from({ length: 100 }, (_, index) => index);
+  assert.deepEqual(await runSteps(mapInGroups(items, answer), { loop, what: "a test" }), items);
+  assert.equal(turns.longest(nowMs).get("a test"), undefined);
+});
+
+/** Work of 0.2 ms a step, in the background of a loop that notes how long each of its pauses was. */
+function backgroundWork(options: { readonly isUrgent?: boolean } = {}) {
+  const world = { nowMs: 1000, pauses: [] as number[], activity: { operations: 0 } };
+  const pause = (delayMs: number) => {
+    world.pauses.push(delayMs);
+    world.nowMs += delayMs;
+    return Promise.resolve();
+  };
+  const loop = { clock: { monotonicMs: () => world.nowMs }, timers: { yield: () => pause(0), sleep: pause } };
+  const background = { activity: world.activity, timers: loop.timers, ...options };
+  function* steps(count: number, doing: (step: number) => Promise<unknown> | void = () => {}) {
+    for (let step = 0; step < count; step++) {
+      world.nowMs += 0.2;
+      yield doing(step);
+    }
+  }
+  return { world, steps, work: { loop, what: "a test", background } };
+}
+
+Deno.test("background work has short turns; what it waits for is no part of them", async () => {
+  const { world, steps, work } = backgroundWork();
+  await runSteps(steps(10), work);
+  assert.ok(world.pauses.length >= 4, `${world.pauses.length} pauses in 2 ms of work`);
+  world.pauses = [];
+  await runSteps(steps(2, () => Promise.resolve().then(() => void (world.nowMs += 50))), work);
+  assert.deepEqual(world.pauses, []);
+});
+
+Deno.test("work with short turns has them without pauses, and what it waits for is no part of them", async () => {
+  const { world, steps, work: { loop, what } } = backgroundWork();
+  const work = { loop, what, hasShortTurns: true };
+  await runSteps(steps(10), work);
+  assert.ok(world.pauses.length >= 4, `${world.pauses.length} turns in 2 ms of work`);
+  assert.deepEqual(new Set(world.pauses), new Set([0]));
+  world.pauses = [];
+  await runSteps(steps(2, () => Promise.resolve().then(() => void (world.nowMs += 50))), work);
+  assert.deepEqual(world.pauses, []);
+});
+
+Deno.test("background work pauses after each turn while there are clients, unless it is urgent", async () => {
+  for (const isUrgent of [false, true]) {
+    const { world, steps, work } = backgroundWork({ isUrgent });
+    await runSteps(steps(10), work);
+    assert.deepEqual(new Set(world.pauses), new Set([0]));
+    world.pauses = [];
+    await runSteps(steps(1000, (step) => void (step === 5 && world.activity.operations++)), work);
+    assert.equal(world.pauses.includes(1), !isUrgent);
+    assert.equal(world.pauses.at(-1), 0, "the client is gone");
+  }
+});
+
+Deno.test("background work in many short parts pauses for clients that come between them", async () => {
+  const { world, steps, work } = backgroundWork();
+  const background = { ...work.background, clients: new RecentClients(world.activity) };
+  for (const pauseMs of [0, 1, 1]) {
+    world.pauses = [];
+    await runSteps(steps(10), { ...work, background });
+    assert.deepEqual(new Set(world.pauses), new Set([pauseMs]));
+    if (pauseMs === 0) world.activity.operations++;
+  }
+});
+
+Deno.test("work that is to be given up ends at the next turn or wait, and can clean up", async () => {
+  for (const isWaiting of [false, true]) {
+    const { steps, work } = backgroundWork();
+    let isStopped = false;
+    let hasCleanedUp = false;
+    let taken = 0;
+    const steady = function* () {
+      try {
+        yield* steps(1000, () => {
+          isStopped = ++taken === 100;
+          return isWaiting ? Promise.resolve() : undefined;
+        });
+      } finally {
+        yield Promise.resolve();
+        hasCleanedUp = true;
+      }
+    };
+    await assert.rejects(
+      async () => await runSteps(steady(), { ...work, isStopped: () => isStopped || taken > 100 }),
+      Stopped,
+    );
+    assert.ok(hasCleanedUp && taken < 110, `${taken} steps`);
+  }
+});

@@ -1,0 +1,43 @@
+import assert from "node:assert/strict";
+import { andThen, finish, isSteps, mapInGroups, type PlainSteps } from "../../../../src/core/work/steps.ts";
+
+const items = Array.from({ length: 100 }, (_, index) => index);
+
+Deno.test("of many items only a group is waited for at a time", async () => {
+  let underWay = 0;
+  let most = 0;
+  const steps = mapInGroups(items, async (item) => {
+    most = Math.max(most, ++underWay);
+    await Promise.resolve();
+    underWay--;
+    return item * 2;
+  });
+  let step = steps.next();
+  while (step.done !== true) {
+    if (step.value instanceof Promise) await step.value;
+    step = steps.next();
+  }
+  assert.deepEqual(step.value, items.map((item) => item * 2));
+  assert.equal(most, 8);
+});
+
+Deno.test("what needs no wait is done in one turn", () => {
+  const steps = mapInGroups(items, (item) => item * 2);
+  let step = steps.next();
+  while (step.done !== true) {
+    assert.equal(step.value, undefined);
+    step = steps.next();
+  }
+  assert.deepEqual(step.value, items.map((item) => item * 2));
+});
+
+Deno.test("what follows work is done at once, unless the work takes steps", () => {
+  assert.equal(andThen(2, (result) => result * 10), 20);
+  const work = function* (): PlainSteps<number> {
+    yield;
+    return 3;
+  };
+  const steps = andThen(work(), (result) => result * 10);
+  assert.ok(isSteps(steps));
+  assert.equal(finish(steps as PlainSteps<number>), 30);
+});

@@ -1,0 +1,48 @@
+/** However many come within a turn of the loop, others have their turn. */
+
+import assert from "node:assert/strict";
+import { TurnGate } from "../../../../src/core/work/turn_gate.ts";
+import { turnsByHand } from "../../../harness/turns_by_hand.ts";
+
+Deno.test("some go on at once, the others a few a turn, in their order", async () => {
+  const turns = turnsByHand();
+  const gate = new TurnGate(4, turns.yield);
+  const done: number[] = [];
+  for (let index = 0; index < 10; index++) {
+    const turn = gate.pass();
+    if (turn === null) done.push(index);
+    else void turn.then(() => done.push(index));
+  }
+  const all = Array.from({ length: 10 }, (_, index) => index);
+  for (const count of [4, 8, 10]) {
+    assert.deepEqual(done, all.slice(0, count));
+    await turns.next();
+  }
+  assert.equal(turns.waiting.length, 0, "nothing is left behind when nobody comes");
+  assert.equal(gate.pass(), null);
+});
+
+Deno.test("eight begin in a turn, the others in their order in the next ones", async () => {
+  let endTurn = () => {};
+  const turns = new TurnGate(8, () => new Promise((resolve) => endTurn = resolve));
+  const begun: number[] = [];
+  const come = (id: number) => {
+    const turn = turns.pass();
+    if (turn === null) begun.push(id);
+    else void turn.then(() => begun.push(id));
+  };
+  const nextTurn = async () => {
+    endTurn();
+    for (let step = 0; step < 5; step++) await Promise.resolve();
+    return begun.splice(0);
+  };
+  for (let id = 0; id < 18; id++) come(id);
+  assert.deepEqual(begun.splice(0), [0, 1, 2, 3, 4, 5, 6, 7]);
+  assert.deepEqual(await nextTurn(), [8, 9, 10, 11, 12, 13, 14, 15]);
+  come(18);
+  assert.deepEqual(begun, [], "nobody overtakes those who wait");
+  assert.deepEqual(await nextTurn(), [16, 17, 18]);
+  assert.deepEqual(await nextTurn(), []);
+  come(19);
+  assert.deepEqual(begun, [19]);
+});

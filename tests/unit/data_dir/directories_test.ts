@@ -1,0 +1,41 @@
+import assert from "node:assert/strict";
+import { BrokerConfig } from "../../../src/config/broker_config.ts";
+import { silentLogger } from "../../../src/core/logger.ts";
+import { lockDirectories, nodeDirectories } from "../../../src/data_dir/directories.ts";
+import { writeNotes } from "../../../src/data_dir/node_notes.ts";
+import { denoPlatform } from "../../../src/platform/adapters/deno/deno.ts";
+import { FsDisk } from "../../../src/platform/adapters/disk/fs_disk.ts";
+import { DiskError, type DiskErrorCode } from "../../../src/platform/disk.ts";
+import { temporaryDirectory } from "../../harness/broker.ts";
+
+const platform = denoPlatform();
+const logger = silentLogger;
+
+Deno.test("metadata.log.dir may be one of log.dirs with another slash at its end", () => {
+  const directory = temporaryDirectory();
+  const config = BrokerConfig.of({ "log.dirs": `${directory}/`, "metadata.log.dir": directory });
+  const found = nodeDirectories(config, { ...platform, logger });
+  for (const lock of lockDirectories(found, platform)) lock.release();
+  assert.equal(found.metadata, `${directory}/`);
+});
+
+Deno.test("a node starts without a log directory whose disk is read-only by now, as Kafka does", async () => {
+  const [first, second] = [temporaryDirectory(), temporaryDirectory()];
+  const id = "AAAAAAAAAAAAAAAAAAAAAQ" as never;
+  await writeNotes(platform.disk, first, {
+    controllerPort: 0,
+    controllers: [],
+    logDirs: new Map([[second, id]]),
+  });
+  Deno.writeTextFileSync(`${second}/meta.properties`, "version=1\n");
+  const config = BrokerConfig.of({ "log.dirs": `${first},${second}` });
+  const missingWith = (code: DiskErrorCode) => {
+    const disk = new FsDisk((path) => {
+      if (path === first) return platform.disk.lockDirectory(path);
+      throw new DiskError(code, path, `lock ${path}: ${code}`);
+    });
+    return nodeDirectories(config, { disk, logger }).missing;
+  };
+  assert.deepEqual(missingWith("denied"), new Map([[second, id]]));
+  assert.deepEqual(missingWith("locked"), new Map());
+});

@@ -1,0 +1,199 @@
+/** Bodies that are too long, too slow, or not whole. */
+
+import assert from "node:assert/strict";
+import * as zlib from "node:zlib";
+import { HttpLoad } from "../../../../../src/http/load.ts";
+import { BodyReader, contentTypeOf, parseJson } from "../../../../../src/http/rest/body/body.ts";
+import { Problem } from "../../../../../src/http/rest/problem.ts";
+import { denoPlatform } from "../../../../../src/platform/adapters/deno/deno.ts";
+import { compress } from "../../../../../src/records/compression/codec.ts";
+import type { Timer } from "../../../../../src/platform/platform.ts";
+
+const { clock, timers } = denoPlatform();
+
+/** Room for so many bodies at a time. */
+function loadOf(maxRequests = 100): HttpLoad {
+  return new HttpLoad({ maxRequests, maxQueuedBytes: 100_000 }, clock);
+}
+
+function post(body: BodyInit, headers: Record<string, string> = {}): Request {
+  return new Request("http://localhost/", { method: "POST", body, headers, duplex: "half" } as RequestInit);
+}
+
+/** A body without a length, which comes in these pieces. */
+function streamOf(...pieces: Uint8Array[]): ReadableStream<Uint8Array> {
+  return new ReadableStream({
+    start(controller) {
+      for (const piece of pieces) controller.enqueue(piece);
+      controller.close();
+    },
+  });
+}
+
+function status(expected: number): (error: unknown) => boolean {
+  return (error) => error instanceof Problem && error.status === expected;
+}
+
+Deno.test("a body is read as it is, with a length and without", async () => {
+  const bodies = new BodyReader({ clock, timers, load: loadOf() });
+  assert.equal(await bodies.read(post("é{", { "content-length": "3" }), 10), "é{");
+  const halves = [Uint8Array.of(0xc3), Uint8Array.of(0xa9, 0x7b)];
+  assert.equal(await bodies.read(post(streamOf(...halves)), 10), "é{");
+  bodies.close();
+});
+
+Deno.test("a body is read in the charset that it names, and refused when that is not known or not true", async () => {
+  const bodies = new BodyReader({ clock, timers, load: loadOf() });
+  const read = (bytes: number[], charset: string) =>
+    bodies.read(post(Uint8Array.from(bytes), { "content-type": `application/json; charset=${charset}` }), 10);
+  // "Ã©" in one byte a letter is "é" in UTF-8: only the header tells.
+  assert.equal(await read([0xc3, 0xa9], "ISO-8859-1"), "Ã©");
+  assert.equal(await read([0xc3, 0xa9], '"utf-8"'), "é");
+  assert.equal(await read([0xff, 0xfe, 0xe9, 0], "utf-16"), "é");
+  await assert.rejects(read([0x41], "ebcdic"), status(415));
+  await assert.rejects(read([0xe9], "utf-8"), status(400));
+  bodies.close();
+});
+
+Deno.test("a compressed body is read as what it holds, up to the limit", async () => {
+  const bodies = new BodyReader({ clock, timers, load: loadOf() });
+  const text = "é".repeat(50_000);
+  const plain = new TextEncoder().encode(text);
+  const packed = {
+    gzip: zlib.gzipSync(plain),
+    "x-gzip": zlib.gzipSync(plain),
+    deflate: zlib.deflateSync(plain),
+    Deflate: zlib.deflateRawSync(plain),
+    br: zlib.brotliCompressSync(plain),
+    zstd: compress("zstd", plain),
+    identity: plain,
+    "gzip, br": zlib.brotliCompressSync(zlib.gzipSync(plain)),
+  };
+  const read = (encoding: string, bytes: Uint8Array, maxBytes = 100_000) =>
+    bodies.read(post(new Uint8Array(bytes), { "content-encoding": encoding }), maxBytes);
+  for (const [encoding, bytes] of Object.entries(packed)) {
+    assert.equal(await read(encoding, bytes), text, encoding);
+    await assert.rejects(read(encoding, bytes, 99_999), status(413), encoding);
+    // Deno takes the beginning of a brotli stream for all of it.
+    if (!/identity|br/.test(encoding)) {
+      await assert.rejects(read(encoding, bytes.subarray(0, 9)), status(400), encoding);
+    }
+  }
+  for (const encoding of ["compress", "gzip, lz4", "gzip, gzip, gzip"]) {
+    await assert.rejects(read(encoding, packed.gzip), status(415), encoding);
+  }
+  bodies.close();
+});
+
+Deno.test("a body that is too large is not read to its end", async () => {
+  const bodies = new BodyReader({ clock, timers, load: loadOf() });
+  await assert.rejects(bodies.read(post("x".repeat(11), { "content-length": "11" }), 10), status(413));
+  let pulled = 0;
+  const endless = new ReadableStream<Uint8Array>({
+    pull(controller) {
+      pulled++;
+      controller.enqueue(new Uint8Array(4));
+    },
+  });
+  await assert.rejects(bodies.read(post(endless), 10), status(413));
+  assert.ok(pulled < 10);
+  bodies.close();
+});
+
+Deno.test("a body that breaks off is the sender's fault", async () => {
+  const bodies = new BodyReader({ clock, timers, load: loadOf() });
+  const broken = new ReadableStream<Uint8Array>({
+    start: (controller) => controller.error(new Error("reset")),
+  });
+  await assert.rejects(bodies.read(post(broken), 10), status(400));
+  bodies.close();
+});
+
+Deno.test("a sender that takes too long loses its place, and one that does not keeps it", async () => {
+  let nowMs = 0;
+  const due: (() => void)[] = [];
+  const after = (_: number, task: () => void): Timer => {
+    due.push(task);
+    return { cancel: () => {} };
+  };
+  const bodies = new BodyReader({
+    clock: { monotonicMs: () => nowMs, wallMs: () => nowMs },
+    timers: { ...timers, after },
+    load: loadOf(),
+  });
+  const slow = bodies.read(post(new ReadableStream({})), 10);
+  nowMs = 5_000;
+  let controller: ReadableStreamDefaultController<Uint8Array>;
+  const later = bodies.read(post(new ReadableStream({ start: (own) => void (controller = own) })), 10);
+  nowMs = 11_000;
+  due.shift()!();
+  await assert.rejects(slow, status(400));
+  controller!.close();
+  assert.equal(await later, "");
+  nowMs = 30_000;
+  due.shift()!();
+  assert.equal(due.length, 0, "nobody waits, so nobody looks");
+});
+
+Deno.test("a body that is not UTF-8 is refused instead of mended", async () => {
+  const bodies = new BodyReader({ clock, timers, load: loadOf() });
+  const wrong = Uint8Array.of(0x22, 0xff, 0x22);
+  await assert.rejects(bodies.read(post(wrong, { "content-length": "3" }), 10), status(400));
+  await assert.rejects(bodies.read(post(streamOf(wrong)), 10), status(400));
+  assert.equal(await bodies.read(post("\uFFFD", { "content-length": "3" }), 10), "\uFFFD");
+  const fromWindows = Uint8Array.of(0xff, 0xfe, 0x7b, 0, 0x7d, 0);
+  assert.equal(await bodies.read(post(fromWindows), 10), "{}", "UTF-16, as Notepad saves it");
+  bodies.close();
+});
+
+Deno.test("the media type is compared without its parameters", () => {
+  const typeOf = (type: string) => contentTypeOf(post("", { "content-type": type }));
+  assert.equal(typeOf("application/json"), "application/json");
+  assert.equal(typeOf("Application/JSON; charset=utf-8"), "application/json");
+  assert.equal(contentTypeOf(new Request("http://localhost/")), "");
+});
+
+Deno.test("what is not JSON is told", () => {
+  assert.throws(() => parseJson("{"), status(400));
+});
+
+Deno.test("a sender that has been slow for longest gives its place to the next one", async () => {
+  const time = { nowMs: 0 };
+  const load = loadOf(2);
+  const bodies = new BodyReader({
+    clock: { monotonicMs: () => time.nowMs, wallMs: () => time.nowMs },
+    timers: { ...timers, after: () => ({ cancel: () => {} }) },
+    load,
+  });
+  const never = () => post(new ReadableStream({}));
+  const first = bodies.read(never(), 10);
+  void bodies.read(never(), 10);
+  assert.equal(load.awaitedBodies, 2);
+  await assert.rejects(bodies.read(post("x"), 10), status(503), "nobody is slow yet");
+  time.nowMs = 2_000;
+  assert.equal(await bodies.read(post("x"), 10), "x");
+  await assert.rejects(first, status(503));
+  await Promise.resolve();
+  assert.equal(load.awaitedBodies, 1);
+  bodies.close();
+});
+
+Deno.test("large bodies that come in share a memory, and small ones need none of it", async () => {
+  const load = loadOf();
+  const bodies = new BodyReader({ clock, timers, load });
+  const stuck = { "content-length": "100000" };
+  const slow = new ReadableStream<Uint8Array>({});
+  void bodies.read(post(slow, stuck), 200_000).catch(() => {});
+  assert.equal(load.heldBytes, 100_000);
+  await assert.rejects(
+    bodies.read(post("x".repeat(70_000), { "content-length": "70000" }), 200_000),
+    status(503),
+  );
+  await assert.rejects(
+    bodies.read(post(streamOf(new Uint8Array(70_000))), 200_000),
+    status(503),
+  );
+  assert.equal(await bodies.read(post("x"), 200_000), "x");
+  assert.equal(load.heldBytes, 100_000);
+  bodies.close();
+});

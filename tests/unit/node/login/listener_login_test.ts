@@ -1,0 +1,36 @@
+/** How the logins of a listener follow the configs while a node runs. */
+
+import assert from "node:assert/strict";
+import { exportJWK, generateKeyPair, SignJWT } from "jose";
+import { BrokerConfig } from "../../../../src/config/broker_config.ts";
+import { encodeUtf8 } from "../../../../src/core/bytes/bytes.ts";
+import { silentLogger } from "../../../../src/core/logger.ts";
+import type { Accounts } from "../../../../src/node/login/accounts.ts";
+import { listenerLogin } from "../../../../src/node/login/listener_login.ts";
+import { CrashDisk } from "../../../harness/crash_disk.ts";
+import { manualPlatform, ManualTime } from "../../../harness/log_world.ts";
+
+Deno.test("the keys of tokens stay known when other configs change while their provider does not answer", async () => {
+  const { publicKey, privateKey } = await generateKeyPair("ES256");
+  const disk = new CrashDisk();
+  await disk.writeFileAtomic("/keys", encodeUtf8(JSON.stringify({ keys: [await exportJWK(publicKey)] })));
+  const config = BrokerConfig.of({
+    "listener.security.protocol.map": "IN:SASL_PLAINTEXT",
+    "sasl.enabled.mechanisms": "OAUTHBEARER",
+    "sasl.oauthbearer.jwks.endpoint.url": "file:///keys",
+    "sasl.oauthbearer.allow.unverified.audience": "true",
+    "sasl.oauthbearer.allow.unverified.issuer": "true",
+  });
+  const time = new ManualTime();
+  const platform = manualPlatform(disk, time);
+  const login = listenerLogin(config, "IN", { accounts: {} as Accounts, platform, logger: silentLogger })!;
+  const seconds = time.nowMs / 1000;
+  const token = await new SignJWT({ sub: "alice", iat: seconds, exp: seconds + 60 })
+    .setProtectedHeader({ alg: "ES256" }).sign(privateKey);
+  const logIn = async () =>
+    (await login.begin("OAUTHBEARER").step(encodeUtf8(`n,,\x01auth=Bearer ${token}\x01\x01`))).type;
+  assert.equal(await logIn(), "accepted");
+  disk.remove("/keys");
+  config.setOverrides(new Map([["log.retention.ms", "1000"]]));
+  assert.equal(await logIn(), "accepted");
+});

@@ -1,0 +1,50 @@
+/** Whoever waits for Deno to look at the network does not go on before it has. */
+
+import assert from "node:assert/strict";
+import { NetworkLook } from "../../../../../src/platform/adapters/deno/network_look.ts";
+
+const TURN_MS = 0.1;
+
+/** Gives the loop something to do in every turn, as thousands of small writes do, until `signal` ends it. */
+function keepAwake(signal: AbortSignal): void {
+  const endMs = performance.now() + TURN_MS;
+  while (performance.now() < endMs) { /* Busy. */ }
+  if (!signal.aborted) setImmediate(() => keepAwake(signal));
+}
+
+Deno.test("what has come is read before a long work goes on, however busy the loop is", async () => {
+  const listener = Deno.listen({ hostname: "127.0.0.1", port: 0 });
+  const [sender, receiver] = await Promise.all([
+    Deno.connect({ hostname: "127.0.0.1", port: listener.addr.port }),
+    listener.accept(),
+  ]);
+  const busy = new AbortController();
+  const look = new NetworkLook();
+  try {
+    keepAwake(busy.signal);
+    for (let round = 0; round < 20; round++) {
+      let isRead = false;
+      const reading = receiver.read(new Uint8Array(1)).then(() => isRead = true);
+      await new Promise((resolve) => setImmediate(resolve));
+      await sender.write(new Uint8Array(1));
+      await new Promise<void>(look.after);
+      assert.ok(isRead, `round ${round}: the byte was there before the look`);
+      await reading;
+    }
+  } finally {
+    busy.abort();
+    for (const each of [sender, receiver, listener]) each.close();
+  }
+});
+
+Deno.test("those who wait for the same look go on in their order, and each ends a step before the next", async () => {
+  const look = new NetworkLook();
+  const steps: string[] = [];
+  await Promise.all(["a", "b", "c"].map(async (name) => {
+    await new Promise<void>(look.after);
+    steps.push(`${name}1`);
+    await Promise.resolve();
+    steps.push(`${name}2`);
+  }));
+  assert.deepEqual(steps, ["a1", "a2", "b1", "b2", "c1", "c2"]);
+});

@@ -1,0 +1,49 @@
+import assert from "node:assert/strict";
+import { Retries } from "../../../../src/platform/time/retries.ts";
+
+/** A platform whose time passes only in sleep, and whose jitter is none. */
+function platform() {
+  let nowMs = 5_000;
+  const slept: number[] = [];
+  return {
+    slept,
+    clock: { wallMs: () => nowMs, monotonicMs: () => nowMs },
+    timers: {
+      sleep(delayMs: number) {
+        slept.push(delayMs);
+        nowMs += delayMs;
+        return Promise.resolve();
+      },
+    },
+    random: { next: () => 0.5 },
+  };
+}
+
+Deno.test("retries wait twice as long each time, up to the longest back-off, and end before the deadline", async () => {
+  const machine = platform();
+  const retries = new Retries(machine as never, { timeoutMs: 4_000 });
+  while (await retries.next());
+  assert.deepEqual(machine.slept, [20, 40, 80, 160, 320, 640, 1_000, 1_000]);
+  assert.equal(retries.isWithin(4_260), true);
+  assert.equal(retries.isWithin(4_259), false);
+});
+
+Deno.test("a postponed attempt begins after the back-off, which a success makes short again", () => {
+  const retries = new Retries(platform() as never, { backoffMs: 50 });
+  const waits: number[] = [];
+  for (let failure = 0; failure < 3; failure++) {
+    retries.postpone();
+    waits.push(retries.notBeforeMs - 5_000);
+  }
+  retries.reset();
+  retries.postpone();
+  assert.deepEqual([...waits, retries.notBeforeMs - 5_000], [50, 100, 200, 50]);
+});
+
+Deno.test("a shorter deadline can be given for one retry", async () => {
+  const machine = platform();
+  const retries = new Retries(machine as never, { timeoutMs: 1_000 });
+  assert.equal(await retries.next(19), false);
+  assert.equal(await retries.next(20), true);
+  assert.deepEqual(machine.slept, [20]);
+});

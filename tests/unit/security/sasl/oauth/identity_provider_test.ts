@@ -1,0 +1,111 @@
+/** Identity providers that do not give what they are asked for: the error names the URL, and what is wrong. */
+
+import assert from "node:assert/strict";
+import { createServer } from "node:https";
+import type { AddressInfo } from "node:net";
+import { encodeUtf8 } from "../../../../../src/core/bytes/bytes.ts";
+import { denoPlatform } from "../../../../../src/platform/adapters/deno/deno.ts";
+import { askProvider } from "../../../../../src/security/sasl/oauth/identity_provider.ts";
+import { parseJaas } from "../../../../../src/security/sasl/jaas.ts";
+import { oauthLogin } from "../../../../../src/security/sasl/oauth/oauth_login.ts";
+import { TestAuthority } from "../../../../harness/certificates.ts";
+import { CrashDisk } from "../../../../harness/crash_disk.ts";
+import { manualPlatform, ManualTime } from "../../../../harness/log_world.ts";
+
+const platform = denoPlatform();
+
+/** A login with a token of the provider at `url`. */
+function tokenFrom(url: string) {
+  const settings = { url, clientId: "app", clientSecret: "s3cret", scope: null };
+  return Promise.resolve(oauthLogin(settings, null, platform)!.begin().step(null));
+}
+
+async function closedPort(): Promise<number> {
+  const listener = await platform.network.listen({ host: "127.0.0.1", port: 0 });
+  const { port } = listener.address;
+  listener.close();
+  return port;
+}
+
+Deno.test("provider: one that is not there is named", async () => {
+  const url = `http://127.0.0.1:${await closedPort()}/token`;
+  const asked = askProvider({ url, wanted: "a token", maxBytes: 100 }, platform);
+  await assert.rejects(asked, (error: Error) => {
+    assert.ok(error.message.startsWith(`failed to get a token from ${url}: `), error.message);
+    assert.match(error.message, /: connection refused/i);
+    return true;
+  });
+});
+
+const answers: readonly [string, () => Response, RegExp][] = [
+  [
+    "a status",
+    () => new Response("", { status: 401 }),
+    /^failed to get a token from http.*\/token: it responded with status 401$/,
+  ],
+  [
+    "too much",
+    () => new Response("x".repeat(100_000)),
+    /^failed to get a token from http.*: its response exceeds 65536 bytes$/,
+  ],
+  ["a page", () => new Response("<html>"), /^the response from http.*\/token has no access_token$/],
+  ["null", () => new Response("null"), /^the response from http.*\/token has no access_token$/],
+];
+
+for (const [name, answer, message] of answers) {
+  Deno.test(`provider: an answer that is ${name} is no token`, async () => {
+    const server = await platform.http!.serve(
+      { host: "127.0.0.1", port: 0 },
+      () => Promise.resolve(answer()),
+    );
+    try {
+      await assert.rejects(tokenFrom(`http://127.0.0.1:${server.address.port}/token`), { message });
+    } finally {
+      await server.stop(0);
+    }
+  });
+}
+
+Deno.test("provider: the trust store of the JAAS line says whom to trust, and the runtime's does without one", async () => {
+  const authority = await TestAuthority.make();
+  const { key, certificate } = await authority.issue("provider");
+  const server = createServer(
+    { key, cert: certificate },
+    (_, answer) => answer.end('{"access_token": "a.b.c"}'),
+  );
+  await new Promise<void>((resolve) => server.listen(0, "127.0.0.1", resolve));
+  const file = await Deno.makeTempFile({ suffix: ".pem" });
+  try {
+    await Deno.writeTextFile(file, authority.identity.certificate);
+    const url = `https://127.0.0.1:${(server.address() as AddressInfo).port}/token`;
+    const settings = { url, clientId: "app", clientSecret: "s3cret", scope: null };
+    const login = (options: string) => {
+      const jaas = parseJaas(`OAuthBearerLoginModule required ${options};`, "sasl.jaas.config");
+      return Promise.resolve(oauthLogin(settings, jaas, platform)!.begin().step(null));
+    };
+    const said = await login(`ssl.truststore.location="${file}" ssl.truststore.type=PEM`);
+    assert.match(new TextDecoder().decode(said!), /Bearer a\.b\.c/);
+    await assert.rejects(login(""), /a token from https:/);
+    await assert.rejects(login('ssl.truststore.location="nowhere.jks"'), /ssl\.truststore\.location/);
+  } finally {
+    await Deno.remove(file);
+    await new Promise((resolve) => server.close(resolve));
+  }
+});
+
+Deno.test("provider: while it does not answer, the last token serves until it expires", async () => {
+  const time = new ManualTime();
+  const disk = new CrashDisk();
+  const expiresMs = time.nowMs + 100_000;
+  const token = `a.${btoa(JSON.stringify({ exp: expiresMs / 1000 })).replaceAll("=", "")}.b`;
+  await disk.writeFileAtomic("/token", encodeUtf8(token));
+  const settings = { url: "file:///token", clientId: null, clientSecret: null, scope: null };
+  const login = oauthLogin(settings, null, manualPlatform(disk, time))!;
+  const said = async () => new TextDecoder().decode((await login.begin().step(null))!);
+  assert.ok((await said()).includes(token));
+  disk.remove("/token");
+  time.nowMs = expiresMs - 1_000;
+  assert.ok((await said()).includes(token));
+  time.nowMs = expiresMs;
+  await assert.rejects(said, /token/);
+});

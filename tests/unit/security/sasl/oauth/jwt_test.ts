@@ -1,0 +1,131 @@
+/** Tokens of OAUTHBEARER: what is accepted, and everything that is not (KIP-768). */
+
+import assert from "node:assert/strict";
+import { exportJWK, generateKeyPair, SignJWT, UnsecuredJWT } from "jose";
+import { signedTokens, unsecuredTokens } from "../../../../../src/security/sasl/oauth/jwt.ts";
+import { oauthBearerExchange } from "../../../../../src/security/sasl/oauth/oauth_bearer.ts";
+
+const now = { wallMs: 1_800_000_000_000, monotonicMs: 0 };
+const clock = { wallMs: () => now.wallMs, monotonicMs: () => now.monotonicMs };
+const seconds = now.wallMs / 1000;
+const claims = { sub: "alice", aud: "sluice", iss: "https://id.example", iat: seconds, exp: seconds + 60 };
+const keys = await Promise.all(
+  ["RS256", "ES256"].map(async (alg) => ({ alg, ...await generateKeyPair(alg) })),
+);
+const published = async (count: number) =>
+  JSON.stringify({
+    keys: await Promise.all(
+      keys.slice(0, count).map(async ({ alg, publicKey }) => ({
+        ...await exportJWK(publicKey),
+        kid: alg,
+        alg,
+      })),
+    ),
+  });
+
+function sign(changed: Record<string, unknown> = {}, key = keys[0]!): Promise<string> {
+  const payload = Object.fromEntries(
+    Object.entries({ ...claims, ...changed }).filter(([, value]) => value !== undefined),
+  );
+  return new SignJWT(payload).setProtectedHeader({ alg: key.alg, kid: key.alg }).sign(key.privateKey);
+}
+
+const rules = {
+  audiences: ["other", "sluice"],
+  issuer: "https://id.example",
+  clockSkewSeconds: 30,
+  subjectClaim: "sub",
+};
+
+function checkWith(fetch: () => Promise<string>) {
+  return signedTokens(rules, { fetch, clock, refreshMs: 3_600_000, backoffMs: 100, maxBackoffMs: 10_000 });
+}
+
+Deno.test("a signed token names its user until it expires", async () => {
+  const check = checkWith(() => published(2));
+  const login = await check(await sign());
+  assert.deepEqual(login, { principal: { type: "User", name: "alice" }, expiresAtMs: now.wallMs + 60_000 });
+  assert.equal((await check(await sign({ sub: "bob" }, keys[1]))).principal.name, "bob");
+});
+
+Deno.test("a token that does not name its key is tried with each", async () => {
+  const pair = await generateKeyPair("ES256");
+  const others = await Promise.all([1, 2].map(() => generateKeyPair("ES256")));
+  const publicKeys = [others[0]!, pair, others[1]!].map(({ publicKey }) => exportJWK(publicKey));
+  const text = JSON.stringify({ keys: await Promise.all(publicKeys) });
+  const check = checkWith(() => Promise.resolve(text));
+  const signed = (key: CryptoKey) => new SignJWT(claims).setProtectedHeader({ alg: "ES256" }).sign(key);
+  assert.equal((await check(await signed(pair.privateKey))).principal.name, "alice");
+  const stranger = await generateKeyPair("ES256");
+  await assert.rejects(check(await signed(stranger.privateKey)), /signature verification failed/);
+});
+
+Deno.test("a token with anything wrong is refused", async () => {
+  const check = checkWith(() => published(1));
+  const publicText = new TextEncoder().encode(await published(1));
+  const wrong: readonly (readonly [string, string])[] = [
+    ["another audience", await sign({ aud: "bank" })],
+    ["another issuer", await sign({ iss: "https://evil.example" })],
+    ["expired", await sign({ exp: seconds - 31 })],
+    ["not yet valid", await sign({ nbf: seconds + 31 })],
+    ["no end", await sign({ exp: undefined })],
+    ["no user", await sign({ sub: undefined })],
+    ["an empty name", await sign({ sub: " " })],
+    ["no signature", new UnsecuredJWT(claims).encode()],
+    [
+      "signed with what is public",
+      await new SignJWT(claims).setProtectedHeader({ alg: "HS256", kid: "RS256" }).sign(publicText),
+    ],
+    ["a key that is not published", await sign({}, keys[1])],
+    ["damaged", (await sign()).replace(/\.(.)/, (_, sign) => `.${sign === "e" ? "f" : "e"}`)],
+    ["garbage", "a.b.c"],
+  ];
+  for (const [what, token] of wrong) await assert.rejects(check(token), Error, what);
+});
+
+Deno.test("keys are fetched once, again for a new key, and not for every token that names one", async () => {
+  let fetches = 0;
+  let count = 1;
+  const check = checkWith(() => {
+    fetches++;
+    return published(count);
+  });
+  await Promise.all([check(await sign()), check(await sign())]);
+  assert.equal(fetches, 1);
+  count = 2;
+  await assert.rejects(check(await sign({}, keys[1])));
+  assert.equal(fetches, 1);
+  now.monotonicMs += 10_000;
+  await check(await sign({}, keys[1]));
+  assert.equal(fetches, 2);
+});
+
+Deno.test("unsigned tokens are taken only where that is allowed, and only unsigned ones", async () => {
+  const check = unsecuredTokens({ subjectClaim: "sub", allowedSkewMs: 0 }, clock);
+  assert.equal((await check(new UnsecuredJWT(claims).encode())).principal.name, "alice");
+  await assert.rejects(check(await sign()), /signed/);
+  await assert.rejects(check(new UnsecuredJWT({ ...claims, exp: seconds - 1 }).encode()), /expired/);
+});
+
+Deno.test("the client of a bad token hears why, and is refused with its next message (RFC 7628)", async () => {
+  const exchange = oauthBearerExchange(() => Promise.reject(new Error("no")));
+  const first = await exchange.step(
+    new TextEncoder().encode("n,,\x01auth=Bearer a.b.c\x01traceId=1\x01\x01"),
+  );
+  assert.equal(first.type, "challenge");
+  assert.equal((await exchange.step(new Uint8Array([1]))).type, "refused");
+  for (
+    const bad of [
+      "",
+      "n,,\x01\x01",
+      "n,,\x01auth=Basic abc\x01\x01",
+      "n,,\x01auth=Bearer a b\x01\x01",
+      "y,,\x01auth=Bearer a\x01\x01",
+    ]
+  ) {
+    const step = await oauthBearerExchange(() => Promise.reject(new Error())).step(
+      new TextEncoder().encode(bad),
+    );
+    assert.equal(step.type, "refused", bad);
+  }
+});

@@ -1,0 +1,47 @@
+/** Who changed what is written down for requests that brokers answer themselves, too. */
+
+import assert from "node:assert/strict";
+import { BrokerConfig } from "../../../../src/config/broker_config.ts";
+import { type LogFields, silentLogger } from "../../../../src/core/logger.ts";
+import { deleteRecords } from "../../../../src/protocol/messages/21_delete_records.ts";
+import { createDelegationToken } from "../../../../src/protocol/messages/38_create_delegation_token.ts";
+import { renewDelegationToken } from "../../../../src/protocol/messages/39_renew_delegation_token.ts";
+import { deleteGroups } from "../../../../src/protocol/messages/42_delete_groups.ts";
+import { offsetDelete } from "../../../../src/protocol/messages/47_offset_delete.ts";
+import type { Api } from "../../../../src/protocol/schema.ts";
+import { Access } from "../../../../src/server/access/access.ts";
+import { AuditLog } from "../../../../src/server/access/audit_log.ts";
+import type { Handler } from "../../../../src/server/handlers.ts";
+import { answerOf } from "../../../harness/handler.ts";
+
+const clock = { monotonicMs: () => 0, wallMs: () => 0 };
+
+Deno.test("the log says what of records, groups, positions and tokens was changed, and never a secret", async () => {
+  const lines: (readonly unknown[])[] = [];
+  const logger = {
+    ...silentLogger,
+    info: (_: string, fields?: LogFields) =>
+      void lines.push([fields?.["client"], fields?.["request"], fields?.["what"]]),
+  };
+  const audit = new AuditLog(new Access(BrokerConfig.of({}), { logger, clock }), { logger, clock });
+  const connection = { principal: { type: "User", name: "alice" }, remote: { host: "10.0.0.1", port: 1 } };
+  const ask = async (api: Api, request: unknown, response: unknown) => {
+    const entry = { api, handle: () => response } as unknown as Handler;
+    await answerOf(audit.watched(entry), request, { connection });
+  };
+  const partitions = [{ partitionIndex: 0, errorCode: 0 }, { partitionIndex: 1, errorCode: 3 }];
+  await ask(deleteRecords, {}, { topics: [{ name: "t", partitions }] });
+  await ask(deleteGroups, {}, { results: [{ groupId: "g", errorCode: 0 }, { groupId: "h", errorCode: 69 }] });
+  await ask(offsetDelete, { groupId: "g" }, { errorCode: 0, topics: [{ name: "t", partitions }] });
+  const token = { errorCode: 0, tokenId: "id", principalType: "User", principalName: "bob", hmac: "secret" };
+  await ask(createDelegationToken, {}, token);
+  await ask(renewDelegationToken, { hmac: "secret" }, { errorCode: 0 });
+  await ask(renewDelegationToken, { hmac: "secret" }, { errorCode: 62 });
+  assert.deepEqual(lines, [
+    ["User:alice", "DeleteRecords", "t-0"],
+    ["User:alice", "DeleteGroups", "g"],
+    ["User:alice", "OffsetDelete", "t-0 of g"],
+    ["User:alice", "CreateDelegationToken", "id of User:bob"],
+    ["User:alice", "RenewDelegationToken", "a token"],
+  ]);
+});

@@ -1,0 +1,58 @@
+import assert from "node:assert/strict";
+import type { Connection } from "../../../../src/platform/network/network.ts";
+import { NetworkError } from "../../../../src/platform/network/network.ts";
+import type { TlsSession } from "../../../../src/platform/network/tls.ts";
+import { shakeHands } from "../../../../src/server/access/handshake.ts";
+import { Repeats } from "../../../../src/server/repeats.ts";
+
+const session: TlsSession = { version: "TLSv1.3", cipher: "", peer: new Uint8Array(1), distrust: null };
+
+/** A connection that only waits to be closed, and a clock whose one timer goes off when it is told. */
+function half() {
+  const secured = Promise.withResolvers<TlsSession>();
+  let ring = () => {};
+  let armed = 0;
+  const stream = {
+    remote: { host: "10.0.0.9", port: 5 },
+    close: () => secured.reject(new NetworkError("reset", "gone")),
+  } as unknown as Connection;
+  const timers = {
+    after: (_ms: number, task: () => void) => {
+      armed++;
+      ring = task;
+      return { cancel: () => armed-- };
+    },
+    sleep: () => Promise.resolve(),
+    yield: () => Promise.resolve(),
+  };
+  return { stream, secured, timers, ring: () => ring(), armed: () => armed };
+}
+
+Deno.test("a handshake that never ends is cut off after its time, with the reason", async () => {
+  const { stream, secured, timers, ring, armed } = half();
+  const shaking = shakeHands(stream, secured.promise, { timers, name: null });
+  ring();
+  await assert.rejects(shaking, { code: "tls", message: /timed out after 60 s/ });
+  assert.equal(armed(), 0);
+});
+
+Deno.test("a certificate that is not trusted, or that no rule names, lets nobody in", async () => {
+  const of = (found: TlsSession, name: () => null) => {
+    const { stream, timers } = half();
+    return shakeHands(stream, Promise.resolve(found), { timers, name });
+  };
+  await assert.rejects(
+    of({ ...session, distrust: "it has expired" }, () => null),
+    /not trusted: it has expired/,
+  );
+  await assert.rejects(of(session, () => null), /no rule of ssl\.principal\.mapping\.rules/);
+});
+
+Deno.test("the same refusal is said once in ten seconds, with how often it was left out", () => {
+  const repeats = new Repeats();
+  const said = [0, 10, 9_999, 10_000, 10_001].map((ms) => repeats.next("a", ms));
+  assert.deepEqual(said, [0, null, null, 2, null]);
+  assert.equal(repeats.next("b", 5), 0);
+  for (let kind = 0; kind < 5_000; kind++) repeats.next(`${kind}`, 6);
+  assert.equal(repeats.next("b", 7), 0, "what was said first is forgotten");
+});

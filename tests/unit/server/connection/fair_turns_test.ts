@@ -1,0 +1,70 @@
+/** A client with a small request is served soon, however many others have sent large ones at the same moment. */
+
+import assert from "node:assert/strict";
+import { FairTurns } from "../../../../src/server/connection/fair_turns.ts";
+
+/** Turns that the test ends, on a clock that only work moves. */
+function world() {
+  const time = { nowMs: 0 };
+  const turns: (() => void)[] = [];
+  const fairTurns = new FairTurns({
+    clock: { wallMs: () => 0, monotonicMs: () => time.nowMs },
+    timers: { yield: () => new Promise((resolve) => turns.push(resolve)) },
+  });
+  return { time, turns, fairTurns };
+}
+
+Deno.test("fair turns: a long turn ends, and those left over share the next ones with who comes", async () => {
+  const { time, turns, fairTurns } = world();
+  const served: string[] = [];
+  const serve = (name: string, tookMs: number) => {
+    served.push(name);
+    time.nowMs += tookMs;
+  };
+  const arrive = (name: string, tookMs: number, isFirst = false) => {
+    if (fairTurns.mayServe(time.nowMs, isFirst, () => serve(name, tookMs))) serve(name, tookMs);
+  };
+  for (let index = 0; index < 100; index++) arrive(`large ${index}`, 0.5);
+  assert.equal(served.length, 24, "12 ms of work");
+  arrive("known", 0, true);
+  let largest = 0;
+  for (let turn = 0; served.length < 101 + turn; turn++) {
+    assert.equal(turns.length, 1);
+    const before = time.nowMs;
+    turns.shift()!();
+    await new Promise((resolve) => setTimeout(resolve, 0));
+    if (turn === 0) assert.equal(served[24], "known", "who takes the answers goes first");
+    arrive(`small ${turn}`, 0);
+    assert.equal(served.at(-1), `small ${turn}`, "it does not wait for the large ones");
+    largest = Math.max(largest, time.nowMs - before);
+  }
+  assert.ok(largest <= 3, `${largest} ms`);
+  const order = served.filter((name) => name.startsWith("large"));
+  assert.deepEqual(order, Array.from({ length: 100 }, (_, index) => `large ${index}`));
+  assert.equal(turns.length, 0, "nothing is left behind");
+});
+
+Deno.test("fair turns: new clients are served although those before them ask again and again", async () => {
+  const { time, turns, fairTurns } = world();
+  let asking: (() => void)[] = [];
+  const known = () => {
+    const serve = () => {
+      time.nowMs += 1;
+      asking.push(known);
+    };
+    if (fairTurns.mayServe(time.nowMs, true, serve)) serve();
+  };
+  for (let index = 0; index < 50; index++) known();
+  let served = 0;
+  for (let index = 0; index < 10; index++) {
+    assert.equal(fairTurns.mayServe(time.nowMs, false, () => served++), false);
+  }
+  for (let turn = 1; turn <= 10; turn++) {
+    turns.shift()!();
+    await new Promise((resolve) => setTimeout(resolve, 0));
+    const again = asking;
+    asking = [];
+    for (const ask of again) ask();
+    assert.equal(served, turn);
+  }
+});

@@ -1,0 +1,42 @@
+/** DescribeConfigs where a value is longer than strings can be in early versions. */
+
+import assert from "node:assert/strict";
+import { BrokerConfig } from "../../../../src/config/broker_config.ts";
+import { ByteReader, ByteWriter } from "../../../../src/core/bytes/bytes.ts";
+import { silentLogger } from "../../../../src/core/logger.ts";
+import { finish } from "../../../../src/core/work/steps.ts";
+import { codecOf } from "../../../../src/protocol/codec.ts";
+import { describeConfigs } from "../../../../src/protocol/messages/32_describe_configs.ts";
+import {
+  type DescribeAsker,
+  describeConfigsOf,
+} from "../../../../src/server/shared_apis/describe_configs.ts";
+import { openAccess } from "../../../harness/access.ts";
+
+const LONG = `User:${"x".repeat(40_000)}`;
+const BROKER = { resourceType: 4, resourceName: "1", configurationKeys: null };
+
+Deno.test("a value that is too long for a version of DescribeConfigs is left out, and all others are there", () => {
+  const source = {
+    access: openAccess,
+    nodeId: 1,
+    logger: silentLogger,
+    config: BrokerConfig.of({ "super.users": LONG }),
+    isTopicName: () => true,
+    hasTopic: () => false,
+    configsOf: () => new Map<string, string>(),
+  };
+  const request = { resources: [BROKER], includeSynonyms: true, includeDocumentation: false };
+  const counts = new Set<number>();
+  for (const apiVersion of [1, 2, 3, 4]) {
+    const answer = finish(describeConfigsOf(source, request, { apiVersion } as DescribeAsker));
+    const codec = codecOf(describeConfigs.response, apiVersion);
+    const writer = new ByteWriter();
+    codec.encode(writer, answer);
+    const { configs } = codec.decode(new ByteReader(writer.toBytes())).results[0]!;
+    const { value, synonyms } = configs.find(({ name }) => name === "super.users")!;
+    assert.deepEqual([value, synonyms[0]!.value], apiVersion < 4 ? [null, null] : [LONG, LONG]);
+    counts.add(configs.filter((one) => one.value !== null && one.name !== "super.users").length);
+  }
+  assert.equal(counts.size, 1);
+});

@@ -1,0 +1,36 @@
+/** The levels of a node's loggers (KIP-412): who may change them, and what is there when nobody can. */
+
+import assert from "node:assert/strict";
+import { type Logger, silentLogger } from "../../../../src/core/logger.ts";
+import { ErrorCode } from "../../../../src/protocol/error_codes.ts";
+import type { Access, Asker } from "../../../../src/server/access/access.ts";
+import { loggerRows, loggersVerdict } from "../../../../src/server/shared_apis/loggers.ts";
+
+const asker = {} as Asker;
+
+function node(isAllowed: boolean, logger: Logger) {
+  return { nodeId: 1, logger, access: { allows: () => isAllowed } as unknown as Access };
+}
+
+function change(value: string) {
+  return { resourceType: 8, resourceName: "1", configs: [{ name: "root", configOperation: 0, value }] };
+}
+
+Deno.test("loggers: a client without the right to alter configs changes no level", () => {
+  const logger: Logger = { ...silentLogger, threshold: { level: "info" } };
+  const refused = loggersVerdict(node(false, logger), change("TRACE"), { asker, validateOnly: false });
+  assert.equal(refused?.errorCode, ErrorCode.CLUSTER_AUTHORIZATION_FAILED);
+  assert.equal(logger.threshold?.level, "info");
+  const done = loggersVerdict(node(true, logger), change("TRACE"), { asker, validateOnly: false });
+  assert.equal(done?.errorCode, ErrorCode.NONE);
+  assert.equal(logger.threshold?.level, "trace");
+});
+
+Deno.test("loggers: a node whose log has no level of its own has none, and takes none", () => {
+  assert.deepEqual(loggerRows(silentLogger), []);
+  const verdict = loggersVerdict(node(true, silentLogger), change("INFO"), { asker, validateOnly: false });
+  assert.deepEqual(verdict, {
+    errorCode: ErrorCode.INVALID_CONFIG,
+    errorMessage: "Logger root does not exist!",
+  });
+});

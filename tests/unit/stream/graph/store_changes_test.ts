@@ -1,0 +1,67 @@
+/** A changed program never begins with an empty store, or with another operator's, without a word. */
+
+import assert from "node:assert/strict";
+import { stream } from "../../../../src/stream/index.ts";
+import { declared } from "../../../../src/stream/graph/program.ts";
+import { knownStores, storeChanges } from "../../../../src/stream/graph/store_changes.ts";
+import { topologyOf } from "../../../../src/stream/graph/subtopologies.ts";
+
+async function changesOf(former: () => unknown, now: () => unknown) {
+  const storesOf = async (declare: () => unknown) => knownStores(topologyOf(await declared(declare), "app"));
+  const { conflicts, notes } = storeChanges(await storesOf(former), await storesOf(now));
+  return { conflicts: conflicts.join("; "), notes: notes.join("; ") };
+}
+
+const grouped = () => stream<number>("in").groupByKey();
+const large = () => stream<number>("in").filter((n) => n > 100).groupByKey().count();
+const small = () => stream<number>("in").filter((n) => n < 10).groupByKey().count();
+const NONE = { conflicts: "", notes: "" };
+
+Deno.test("other code for the same stores is no change, nor is the former name for another operator", async () => {
+  assert.deepEqual(await changesOf(large, small), NONE);
+  const sum = () => grouped().reduce((all, n) => all + n, 0);
+  const named = () => grouped().aggregate(() => 0, (all, n) => all + n, { store: "in-reduce" });
+  assert.deepEqual(await changesOf(sum, named), NONE);
+});
+
+Deno.test("a store that is added behind the others, or removed there, is noted", async () => {
+  const both = () => [large(), small()];
+  assert.match((await changesOf(large, both)).notes, /^store "in-count-2" is new and begins empty/);
+  assert.match((await changesOf(both, large)).notes, /^store "in-count-2" is no longer used/);
+  assert.equal((await changesOf(large, both)).conflicts + (await changesOf(both, large)).conflicts, "");
+});
+
+Deno.test("a store that is renamed, renumbered or swapped, or has other windows, is a conflict", async () => {
+  const conflicts = async (former: () => unknown, now: () => unknown) =>
+    (await changesOf(former, now)).conflicts;
+  assert.match(
+    await conflicts(large, () => grouped().reduce((all, n) => all + n)),
+    /"in-count" is no longer used.*"in-reduce" is new/,
+  );
+  assert.match(
+    await conflicts(large, () => [small(), large()]),
+    /"in-count" may now belong to a different operator/,
+  );
+  assert.match(
+    await conflicts(() => [small(), large()], large),
+    /"in-count-2" would get the state of store "in-count"/,
+  );
+  assert.match(await conflicts(() => [large(), small()], () => [small(), large()]), /would get the state/);
+  assert.match(
+    await conflicts(() => grouped().window("1m").count(), () => grouped().window("5m").count()),
+    /has time windows of 60000 ms, which would be read as time windows of 300000 ms/,
+  );
+});
+
+Deno.test("a named store with other sources is a conflict, and a note while one of them stays", async () => {
+  const from = (...topics: string[]) => () => stream(topics).groupBy(() => "all").count({ store: "n" });
+  assert.equal(
+    (await changesOf(from("a"), from("b"))).conflicts,
+    'store "n" has state from a, and now reads b',
+  );
+  assert.deepEqual(await changesOf(from("a"), from("a", "b")), {
+    conflicts: "",
+    notes: 'store "n" has state from a, and now reads a, b',
+  });
+  assert.deepEqual(await changesOf(from("b", "a"), from("a", "b")), NONE);
+});

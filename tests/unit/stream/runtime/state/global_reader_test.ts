@@ -1,0 +1,104 @@
+/** Global tables are read from all partitions, and a program can be stopped meanwhile. */
+
+import assert from "node:assert/strict";
+import { BrokerError } from "../../../../../src/client/errors.ts";
+import { encodeUtf8 } from "../../../../../src/core/bytes/bytes.ts";
+import { ErrorCode } from "../../../../../src/protocol/error_codes.ts";
+import { listOffsets } from "../../../../../src/protocol/messages/02_list_offsets.ts";
+import { fetch } from "../../../../../src/protocol/messages/01_fetch.ts";
+import { BatchBuilder } from "../../../../../src/records/batch_builder.ts";
+import { GlobalTables } from "../../../../../src/stream/task/global_tables.ts";
+import { globalTable, stream } from "../../../../../src/stream/index.ts";
+import { declared } from "../../../../../src/stream/graph/program.ts";
+import { GlobalReader } from "../../../../../src/stream/runtime/state/global_reader.ts";
+import { topologyOf } from "../../../../../src/stream/graph/subtopologies.ts";
+import { until } from "../../../../harness/eventually.ts";
+import { FakeCluster } from "../../../client/fake_cluster.ts";
+
+/** A reader of the topic "names", which has a partition. */
+async function reading(
+  run: (
+    fake: FakeCluster,
+    reader: GlobalReader,
+    begin: () => Promise<void>,
+    tables: GlobalTables,
+  ) => Promise<void>,
+): Promise<void> {
+  const topology = topologyOf(
+    await declared(() => {
+      stream("orders").join(globalTable("names"), (_, key) => key, (order) => order).to("out");
+    }),
+    "app",
+  );
+  const fake = new FakeCluster();
+  fake.createTopic("names");
+  const cluster = fake.client();
+  const tables = new GlobalTables(topology);
+  const reader = new GlobalReader(cluster.options, {
+    tables,
+    metadataMaxAgeMs: 20,
+    failed: ({ error }) => {
+      throw error;
+    },
+  });
+  try {
+    await run(fake, reader, () => reader.begin(topology.globalTables), tables);
+  } finally {
+    reader.close();
+    cluster.close();
+    fake.close();
+  }
+}
+
+Deno.test("reading a global table ends when it is closed, however much is missing", async () => {
+  await reading(async (fake, reader, begin) => {
+    fake.handle(listOffsets, ({ topics }) => ({
+      topics: topics.map(({ name, partitions }) => ({
+        name,
+        partitions: partitions.map(({ partitionIndex, timestamp }) => ({
+          partitionIndex,
+          errorCode: 0,
+          offset: timestamp === -1 ? 1_000 : 0,
+        })),
+      })),
+    }));
+    const begun = begin();
+    await until(() => fake.asked.has(fetch.name), "a fetch");
+    reader.close();
+    await begun;
+  });
+});
+
+/** A batch with one row. */
+function row(key: string, name: string): Uint8Array {
+  const builder = new BatchBuilder({ baseOffset: 0 });
+  builder.append({ timestamp: 1, key: encodeUtf8(key), value: encodeUtf8(JSON.stringify(name)) });
+  return builder.build();
+}
+
+Deno.test("a topic that was deleted and created again ends the reading of its global table", async () => {
+  await reading(async (fake, reader, begin) => {
+    fake.partition("names").batches.push(row("ann", "Ann"));
+    await begin();
+    const followed = reader.follow();
+    fake.createTopic("names");
+    fake.partition("names").batches.push(row("bob", "Bob"));
+    // The next session reads it into a new table, without the row of the former topic.
+    await assert.rejects(followed, (error) => {
+      return error instanceof BrokerError && error.code === ErrorCode.OFFSET_OUT_OF_RANGE;
+    });
+  });
+});
+
+Deno.test("a global table has the rows of partitions that are added while it is followed", async () => {
+  await reading(async (fake, reader, begin, tables) => {
+    await begin();
+    const followed = reader.follow();
+    const { partitions } = fake.topics.get("names")!;
+    partitions.push({ ...partitions[0]!, batches: [row("ann", "Ann")] });
+    await until(() => tables.table("names-global").get("ann") !== null, "the row");
+    assert.equal(tables.table("names-global").get("ann")!.value, "Ann");
+    reader.close();
+    await followed;
+  });
+});

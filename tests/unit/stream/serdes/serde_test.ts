@@ -1,0 +1,44 @@
+/** Keys and values that are not what the types of a program say. */
+
+import assert from "node:assert/strict";
+import { decodeUtf8, encodeUtf8 } from "../../../../src/core/bytes/bytes.ts";
+import { stream } from "../../../../src/stream/index.ts";
+import { jsonSerde } from "../../../../src/stream/serdes/serde.ts";
+import { tolerantRun } from "../tolerant_run.ts";
+
+Deno.test("a number where a program promised text is refused, and what is written after it is whole", async () => {
+  const run = await tolerantRun(() => stream<string>("in").to("out", { value: "text" }));
+  await run.give("in", "a", 5);
+  await run.give("in", "b", "text");
+  assert.deepEqual(run.reasons(), ['"5" is not a valid text']);
+  assert.deepEqual(run.written("out"), ["b text"]);
+});
+
+Deno.test("errors quote the beginning of a long value", async () => {
+  const run = await tolerantRun(() => stream<number>("in").to("out", { value: "int" }));
+  await run.give("in", "a", "x".repeat(1_000_000));
+  assert.deepEqual(run.reasons(), [`"${"x".repeat(40)}…" is not a valid int`]);
+});
+
+Deno.test("text is written and read as JSON has it, whatever is in it", () => {
+  const characters = Array.from({ length: 0x200 }, (_, code) => String.fromCharCode(code));
+  const texts = [
+    "",
+    '"',
+    '""',
+    "\\",
+    "\ud800",
+    "\ufeffa",
+    "😀",
+    "a".repeat(2_000),
+    ...characters.map((one) => `a${one}b`),
+  ];
+  for (const text of texts) {
+    const bytes = jsonSerde.serialize(text, "");
+    assert.equal(decodeUtf8(bytes, 0, bytes.length), JSON.stringify(text));
+    assert.equal(jsonSerde.deserialize(bytes, ""), text);
+  }
+  for (const broken of ['"', '"a', 'a"', '"a"b"', '"a\nb"', '"\\"', '"a" "b"']) {
+    assert.throws(() => jsonSerde.deserialize(encodeUtf8(broken), ""), SyntaxError, broken);
+  }
+});

@@ -1,0 +1,81 @@
+/** State comes back as it was stored or is refused, and equal keys are one group. */
+
+import assert from "node:assert/strict";
+import fc from "fast-check";
+import { stream, testStream } from "../../../../src/stream/index.ts";
+import { KeyForm } from "../../../../src/stream/serdes/key_form.ts";
+import { jsonOf, storedText, valueOfStored } from "../../../../src/stream/serdes/values.ts";
+
+Deno.test("dates, sets, maps, bytes, big integers and numbers that are not finite come back as they were", () => {
+  const { value } = fc.letrec((tie) => ({
+    value: fc.oneof(
+      { maxDepth: 3 },
+      fc.oneof(fc.string(), fc.integer(), fc.bigInt(), fc.date({ noInvalidDate: true }), fc.uint8Array()),
+      fc.constantFrom(NaN, Infinity, -Infinity, null, true, "~", "Date"),
+      fc.array(tie("value")),
+      fc.array(tie("value")).map((all) => new Set(all)),
+      fc.array(fc.tuple(fc.string(), tie("value"))).map((all) => new Map(all)),
+      fc.array(fc.tuple(fc.string(), tie("value"))).map((all) => Object.fromEntries(all)),
+    ),
+  }));
+  fc.assert(fc.property(value, (one) => assert.deepEqual(valueOfStored(storedText(one)), one)));
+});
+
+Deno.test("what JSON can hold is stored as JSON, as earlier releases did", () => {
+  assert.equal(storedText({ b: [1, "x"], a: undefined }), '{"b":[1,"x"]}');
+});
+
+Deno.test("an object that would lose its methods, a function and a cycle are refused", () => {
+  const cycle: unknown[] = [];
+  cycle.push(cycle);
+  assert.throws(() => storedText({ at: new URL("http://host/") }), /class URL cannot be stored/);
+  assert.throws(() => storedText({ add: () => 1 }), /a function cannot be stored/);
+  assert.throws(() => storedText(cycle), /contains itself/);
+});
+
+Deno.test("a sink writes the nearest JSON, and refuses what has none", () => {
+  const value = {
+    set: new Set([1]),
+    map: new Map([["a", 2n ** 70n]]),
+    at: new Date(0),
+    bytes: new Uint8Array(1),
+  };
+  assert.equal(
+    jsonOf(value),
+    '{"set":[1],"map":{"a":1180591620717411303424},"at":"1970-01-01T00:00:00.000Z","bytes":"AA=="}',
+  );
+  assert.throws(() => jsonOf({ min: Infinity }), /Infinity cannot be represented in JSON/);
+});
+
+Deno.test("an aggregate keeps a set, and a date passes a repartition topic", async () => {
+  const app = await testStream(() =>
+    stream<number>("in").mapValues((ms) => new Date(ms)).groupBy(() => "all")
+      .aggregate(() => new Set<number>(), (seen, date) => seen.add(date.getTime())).mapValues((seen) =>
+        seen.size
+      )
+      .to("out")
+  );
+  for (const value of [1, 2, 1]) await app.send("in", { value });
+  assert.deepEqual(app.read("out").map(({ value }) => value), [1, 2, 2]);
+});
+
+Deno.test("keys with the same properties in another order are one group", async () => {
+  const app = await testStream(() => {
+    stream<object>("values").groupBy((value) => value).count().to("out");
+    stream<number, object>("keys", { key: "json" }).groupByKey().count().to("out");
+  });
+  for (const one of [{ a: 1, b: { c: 2, d: 3 } }, { b: { d: 3, c: 2 }, a: 1 }]) {
+    await app.send("values", { value: one });
+    await app.send("keys", { key: one, value: 1 });
+  }
+  assert.deepEqual(app.read("out").map(({ value }) => value), [1, 1, 2, 2]);
+});
+
+Deno.test("an application that began without sorted keys keeps their bytes, and warns of a second order", () => {
+  const form = new KeyForm();
+  const told: string[] = [];
+  Object.assign(form, { isSorted: false, onTwoOrders: (key: string) => told.push(key) });
+  assert.equal(storedText(form.ofJson({ b: new Date(0), a: 1 })), '{"b":"1970-01-01T00:00:00.000Z","a":1}');
+  for (const a of [1, 2]) form.ofJson({ a, b: 1 });
+  assert.deepEqual(told, ['{"a":1,"b":1}']);
+});

@@ -1,0 +1,114 @@
+/** A program that rounds, merges, drops or deletes something by accident gets a warning. */
+
+import assert from "node:assert/strict";
+import { encodeUtf8, textOf } from "../../../../src/core/bytes/bytes.ts";
+import { session, sliding, stream, table, testStream } from "../../../../src/stream/index.ts";
+import { LocalRun } from "../../../../src/stream/local_run.ts";
+import { declared } from "../../../../src/stream/graph/program.ts";
+import { topologyOf } from "../../../../src/stream/graph/subtopologies.ts";
+
+type Bytes = string | Uint8Array;
+
+/** Sends each record to topic "in". */
+async function run(declare: () => unknown, ...records: (readonly [key: Bytes | null, value: Bytes])[]) {
+  const [problems, values]: [string[], unknown[]] = [[], []];
+  const local = new LocalRun(topologyOf(await declared(declare), "app"), {
+    wallMs: 0,
+    written: (topic, { value }) => void (topic === "out" && values.push(value && textOf(value))),
+    failed: ({ error }) => assert.fail(error as Error),
+    warn: ({ problem }) => void problems.push(problem),
+  });
+  const bytes = (one: Bytes) => typeof one === "string" ? encodeUtf8(one) : one;
+  for (const [key, value] of records) {
+    await local.process("in", {
+      key: key === null ? null : bytes(key),
+      value: bytes(value),
+      timestamp: 1,
+      headers: [],
+    });
+  }
+  return { warned: problems.join("\n"), values };
+}
+
+const grouped = () => stream<number>("in").groupByKey();
+
+Deno.test("an integer that JSON rounds is reported at any position, and no other number", async () => {
+  const copy = () => stream("in").mapValues((value) => value).to("out");
+  for (let spaces = 0; spaces <= 16; spaces++) {
+    const { warned } = await run(copy, ["k", `${" ".repeat(spaces)}9007199254740993`]);
+    assert.match(warned, /rounded.*json-bigint/);
+  }
+  assert.match(
+    (await run(copy, ["k", `{"a":0.30000000000000004,"b":[-9007199254740993]}`])).warned,
+    /rounded/,
+  );
+  const exact = `[9007199254740992,100000000000000000,0.30000000000000004,"\\" 9007199254740993"]`;
+  assert.deepEqual(await run(copy, ["k", exact]), { warned: "", values: [exact] });
+  const long = new Uint8Array(8).fill(1);
+  assert.match(
+    (await run(() => stream("in", { key: "long", value: "json" }).to("out"), [long, "1"])).warned,
+    /long beyond/,
+  );
+});
+
+Deno.test("json-bigint keeps the digits of integers in keys, stores and sinks", async () => {
+  const declare = () =>
+    stream<{ id: bigint }>("in", { value: "json-bigint" }).groupBy(({ id }) => id)
+      .aggregate(() => [] as bigint[], (ids, { id }) => [...ids, id]).to("out");
+  const [odd, even] = ["9007199254740993", "9007199254740992"];
+  assert.deepEqual(await run(declare, ...[odd, even, odd].map((id) => ["k", `{"id":${id}}`] as const)), {
+    warned: "",
+    values: [`[${odd}]`, `[${even}]`, `[${odd},${odd}]`],
+  });
+});
+
+Deno.test("a text key that is not UTF-8 is reported, and bytes keep such keys apart", async () => {
+  const records = [[Uint8Array.of(0xfe), "1"], [Uint8Array.of(0xff), "1"]] as const;
+  assert.match((await run(() => grouped().count(), ...records)).warned, /not UTF-8/);
+  assert.equal((await run(() => grouped().count(), ["\ufffd", "1"])).warned, "");
+  const asBytes = () => stream("in", { key: "bytes", value: "json" }).groupByKey().count().to("out");
+  assert.deepEqual(await run(asBytes, ...records), { warned: "", values: ["1", "1"] });
+});
+
+Deno.test("each operator that drops a record with a null key reports it once", async () => {
+  for (
+    const declare of [
+      () => grouped().count(),
+      () => grouped().window(10).count(),
+      () => grouped().windowedBy(sliding(10)).count(),
+      () => grouped().windowedBy(session(10)).count(),
+      () => stream<{ missing: string }>("in").groupBy(({ missing }) => missing).count(),
+      () => table("in").to("out"),
+      () => table("in", { history: 10 }).to("out"),
+      () => stream("in").join(table("other"), () => 1),
+      () => stream("in").join(stream("other"), () => 1, { within: 10 }),
+    ]
+  ) assert.match((await run(declare, [null, "1"])).warned, /^a record with a null key.*$/, `${declare}`);
+  const regrouped = () => table("in").groupBy((value) => [null, value]).count();
+  assert.match((await run(regrouped, ["k", "1"])).warned, /null key/);
+  assert.equal((await run(() => stream("in").leftJoin(table("other"), () => 1), [null, "1"])).warned, "");
+});
+
+Deno.test("an aggregator that returns undefined is reported, and one that returns null is not", async () => {
+  for (const result of [undefined, null] as unknown as number[]) {
+    const broken = () => result;
+    for (
+      const declare of [
+        () => grouped().reduce(broken),
+        () => grouped().window(10).aggregate(() => 0, broken),
+        () => grouped().windowedBy(sliding(10)).aggregate(() => 0, broken),
+        () => grouped().windowedBy(session(10)).aggregate(() => 0, () => 1, broken),
+        () => table<number>("in").groupBy((value) => ["all", value]).reduce(() => 1, broken),
+      ]
+    ) {
+      const { warned } = await run(declare, ["k", "1"], ["k", "2"]);
+      assert.match(warned, result === null ? /^$/ : /returned undefined/, `${declare}`);
+    }
+  }
+});
+
+Deno.test("testStream lists each warning once", async () => {
+  const app = await testStream(() => grouped().count());
+  for (const value of [1, 2]) await app.send("in", { value });
+  assert.equal(app.warnings.length, 1);
+});

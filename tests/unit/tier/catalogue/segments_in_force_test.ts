@@ -1,0 +1,93 @@
+/** Which of overlapping copies counts, in the cases that changes of leaders make. */
+
+import assert from "node:assert/strict";
+import type { NodeId, Uuid } from "../../../../src/core/ids.ts";
+import { LeaderEpochCache } from "../../../../src/log/files/leader_epoch_cache.ts";
+import type { TieredSegment } from "../../../../src/tier/catalogue/segment_manifest.ts";
+import { segmentsInForce, storedUpTo } from "../../../../src/tier/catalogue/segments_in_force.ts";
+
+/** A segment by its offsets, and where each of its epochs begins. */
+function segment(
+  baseOffset: number,
+  endOffset: number,
+  epochs: Readonly<Record<number, number>>,
+): TieredSegment {
+  return {
+    id: `${baseOffset}-${endOffset}` as Uuid,
+    ...{ baseOffset, endOffset, sizeBytes: endOffset - baseOffset, maxTimestampMs: 0, copiedMs: 0 },
+    brokerId: 1 as NodeId,
+    hasAborted: false,
+    isEncoded: false,
+    epochs: Object.entries(epochs).map(([epoch, startOffset]) => ({ epoch: Number(epoch), startOffset })),
+    indexes: { offset: null, timestamp: null, producerSnapshot: null, leaderEpoch: null, transaction: null },
+  };
+}
+
+/** The parts that count, as text, for a leader whose log has these epochs and ends at 10000. */
+function inForce(stored: readonly TieredSegment[], epochs: Readonly<Record<number, number>>): string[] {
+  const entries = Object.entries(epochs).map(([epoch, startOffset]) => ({
+    epoch: Number(epoch),
+    startOffset,
+  }));
+  return segmentsInForce(stored, { epochs: new LeaderEpochCache(entries), logEndOffset: 10_000 })
+    .map(({ segment: { id }, from, to }) => `${id}: ${from} to ${to}`);
+}
+
+Deno.test("tier: segments of one leader follow each other", () => {
+  const stored = [segment(100, 200, { 0: 100 }), segment(0, 100, { 0: 0 })];
+  assert.deepEqual(inForce(stored, { 0: 0 }), ["0-100: 0 to 100", "100-200: 100 to 200"]);
+});
+
+Deno.test("tier: what the next leader copies, in segments of its own, replaces the end of the last copy", () => {
+  const stored = [
+    segment(0, 100, { 0: 0 }),
+    segment(100, 200, { 0: 100 }),
+    segment(150, 300, { 0: 150, 2: 220 }),
+  ];
+  assert.deepEqual(inForce(stored, { 0: 0, 2: 220 }), [
+    "0-100: 0 to 100",
+    "100-200: 100 to 150",
+    "150-300: 150 to 300",
+  ]);
+});
+
+Deno.test("tier: a segment that was copied twice counts once", () => {
+  const stored = [segment(0, 100, { 0: 0 }), segment(0, 100, { 0: 0 }), segment(20, 80, { 0: 20 })];
+  assert.deepEqual(inForce(stored, { 0: 0 }), ["0-100: 0 to 100"]);
+});
+
+Deno.test("tier: what was given up before its segment was copied does not come back with it", () => {
+  const stored = [segment(100, 200, { 0: 130 }), segment(50, 150, { 0: 50 }), segment(200, 300, { 0: 200 })];
+  assert.deepEqual(inForce(stored.slice(0, 1), { 0: 0 }), ["100-200: 130 to 200"]);
+  // Another leader had copied it before.
+  assert.deepEqual(inForce(stored, { 0: 0 }), [
+    "50-150: 50 to 130",
+    "100-200: 130 to 200",
+    "200-300: 200 to 300",
+  ]);
+});
+
+Deno.test("tier: records that an unclean election has undone do not count", () => {
+  // Epoch 1 wrote up to 200, and the leader of epoch 2 had only what was below 150.
+  const lost = [segment(0, 100, { 1: 0 }), segment(100, 200, { 1: 100 })];
+  assert.deepEqual(inForce(lost, { 1: 0, 2: 150 }), ["0-100: 0 to 100", "100-200: 100 to 150"]);
+  const replaced = [...lost, segment(100, 250, { 1: 100, 2: 150 })];
+  assert.deepEqual(inForce(replaced, { 1: 0, 2: 150 }), ["0-100: 0 to 100", "100-250: 100 to 250"]);
+  // Later the disk has none of that any more, and its epochs tell of the newest only.
+  assert.deepEqual(inForce(replaced, { 2: 250 }), ["0-100: 0 to 100", "100-250: 100 to 250"]);
+});
+
+Deno.test("tier: the disk may give up only what is stored without a gap", () => {
+  const parts = [[0, 100], [100, 200], [250, 300]].map(([from, to]) => ({
+    segment: segment(from!, to!, { 0: 0 }),
+    from: from!,
+    to: to!,
+  }));
+  assert.deepEqual([0, 50, 200, 250, 400].map((offset) => storedUpTo(parts, offset)), [
+    200,
+    200,
+    200,
+    300,
+    400,
+  ]);
+});

@@ -1,0 +1,71 @@
+/** Stores that look empty: a folder whose disk is not mounted, and another bucket after its URL was changed. */
+
+import assert from "node:assert/strict";
+import { FolderStore } from "../../../../src/tier/store/folder_store.ts";
+import { MarkedStore } from "../../../../src/tier/store/marked_store.ts";
+import { StoreNote } from "../../../../src/tier/store/store_note.ts";
+import { CrashDisk } from "../../../harness/crash_disk.ts";
+import { filesOn, fillLog, logOf, readStored, tierOn, work } from "../../../harness/tier_world.ts";
+
+/** The store of a node that starts now. */
+function storeOn(disk: CrashDisk, folder = "/store", store = new FolderStore(disk, folder)): MarkedStore {
+  disk.makeDirectory("/data");
+  return new MarkedStore({
+    ...{ store, url: `file://${folder}`, clusterId: "one" },
+    note: new StoreNote(disk, "/data"),
+    whyNotMark: () => null,
+    onNoted() {},
+  });
+}
+
+Deno.test("tier: a folder whose disk is not mounted is refused, before and after a restart", async () => {
+  const disk = new CrashDisk();
+  const log = await logOf(4);
+  const store = storeOn(disk);
+  const tier = tierOn(disk, log, store);
+  await work(tier);
+  log.raiseLogStartOffset(log.copiedTo);
+  disk.rename("/store", "/unmounted");
+  disk.makeDirectory("/store");
+  fillLog(log, 1);
+  for (const one of [store, storeOn(disk)]) {
+    const next = tierOn(disk, log, one);
+    await assert.rejects(work(next), /^StoreError: read orders-.*: file:\/\/\/store has no .*mount its disk/);
+    assert.equal(next.isLoaded, false);
+  }
+  await assert.rejects(tier.copyNext(), /store orders-.*: file:\/\/\/store has no/);
+  assert.equal(log.copiedTo, 30);
+  assert.deepEqual(filesOn(disk), []);
+  disk.remove("/store");
+  disk.rename("/unmounted", "/store");
+  await work(tier);
+  assert.deepEqual(await readStored(tier, 0, 40), Array.from({ length: 40 }, (_, offset) => offset));
+});
+
+Deno.test("tier: what a folder does while its disk is unmounted does not count", async () => {
+  const disk = new CrashDisk();
+  class UnmountedFolder extends FolderStore {
+    override list(prefix: string) {
+      disk.rename("/store", "/unmounted");
+      return super.list(prefix);
+    }
+  }
+  await assert.rejects(
+    storeOn(disk, "/store", new UnmountedFolder(disk, "/store")).list("orders/"),
+    /mount its disk/,
+  );
+});
+
+Deno.test("tier: after a change of its URL a store must have the objects of the former one", async () => {
+  const disk = new CrashDisk();
+  await storeOn(disk).list("orders/");
+  await assert.rejects(
+    storeOn(disk, "/other").list("orders/"),
+    /set remote.storage.url to file:\/\/\/store again/,
+  );
+  assert.deepEqual(filesOn(disk, "/other"), []);
+  disk.makeDirectory("/copy");
+  disk.rename("/store/clusters", "/copy/clusters");
+  await storeOn(disk, "/copy").list("orders/");
+  await assert.rejects(storeOn(disk).list("orders/"), /set remote.storage.url to file:\/\/\/copy again/);
+});
