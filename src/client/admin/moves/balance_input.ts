@@ -18,6 +18,8 @@ export interface BalanceFacts extends BalanceInput {
  * Collects brokers, partitions, sizes and running moves. A partition that is moving counts with its future replicas.
  */
 export async function balanceFacts(cluster: Cluster): Promise<BalanceFacts> {
+  // A move that ends after the topics are read would otherwise count with both its old and its new replicas.
+  const earlierMoves = await listReassignments(cluster);
   const topics = await listTopics(cluster);
   const [{ brokers }, moves, dirs] = await Promise.all([
     describeCluster(cluster, { fenced: true }),
@@ -26,7 +28,7 @@ export async function balanceFacts(cluster: Cluster): Promise<BalanceFacts> {
   ]);
   const cordoned = await cordonedBrokers(cluster, brokers);
   const sizes = dirs.flatMap((one) => one.replicas);
-  const moving = new Map(moves.map((one) => [keyOf(one), one]));
+  const moving = new Map([...earlierMoves, ...moves].map((one) => [keyOf(one), one]));
   const stored = new Map(sizes.map((one) => [`${one.brokerId} ${keyOf(one)}`, one]));
   return {
     topics,
