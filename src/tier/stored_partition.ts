@@ -1,5 +1,6 @@
 /** Reads a topic's partitions from a store, without their logs. */
 
+import type { OffsetRange } from "../log/damage/integrity.ts";
 import type { Uuid } from "../core/ids.ts";
 import { mergeDiscards, readDiscards, startOfMarkers, withoutDiscarded } from "./history/discards.ts";
 import type { History } from "./history/history.ts";
@@ -19,13 +20,7 @@ import { type PartitionObjects, sortObjects } from "./catalogue/partition_object
 import { type Manifests, readManifests } from "./catalogue/read_manifests.ts";
 import type { SegmentEntry, TieredSegment } from "./catalogue/segment_manifest.ts";
 import { isLedByKafka, readSummary } from "./catalogue/segment_summary.ts";
-import {
-  ANY_LINEAGE,
-  gapsIn,
-  type OffsetRange,
-  type SegmentInForce,
-  segmentsInForce,
-} from "./catalogue/segments_in_force.ts";
+import { ANY_LINEAGE, gapsIn, type SegmentInForce, segmentsInForce } from "./catalogue/segments_in_force.ts";
 
 export interface StoredPartition extends Manifests {
   readonly topic: string;

@@ -38,7 +38,7 @@ export function isDue(plan: CompactionPlan, config: LogConfig): boolean {
 export async function planCompaction(log: PartitionLog, nowMs: number): Promise<CompactionPlan> {
   const { minCompactionLagMs, maxCompactionLagMs } = log.config;
   const firstDirtyOffset = Math.max(log.firstDirtyOffset, log.logStartOffset);
-  // Recovery looks at what is not flushed together with its indexes, and those that are replaced must be no more.
+  // Only flushed segments are compacted: recovery reads the others, and must not meet one that is being replaced.
   const bound = Math.min(log.lastStableOffset, log.recoveryPoint, log.active.baseOffset);
   let firstUncleanableOffset = log.segments.first.baseOffset;
   let cleanBytes = 0;

@@ -12,7 +12,7 @@ export interface Poolable {
   used: boolean;
   /** While positive, an operation is in progress and no file may be closed. */
   pins: number;
-  /** Closes the file and, where that loses nothing, drops the indexes. Returns the bytes that are still held. */
+  /** Closes the file and, where that loses nothing, drops the indexes. */
   giveUp(): void;
 }
 

@@ -5,6 +5,7 @@
  * earlier ones have stored from there on.
  */
 
+import type { OffsetRange } from "../../log/damage/integrity.ts";
 import type { KnownEpochs } from "../../log/files/leader_epoch_cache.ts";
 import type { SegmentEntry } from "./segment_manifest.ts";
 
@@ -61,12 +62,6 @@ export function storedUpTo(inForce: readonly SegmentInForce[], offset: number): 
   let end = offset;
   for (const { from, to } of inForce) if (from <= end && to > end) end = to;
   return end;
-}
-
-/** The offsets from `from` on and below `to`. */
-export interface OffsetRange {
-  readonly from: number;
-  readonly to: number;
 }
 
 /** The parts of a range that no segment holds. */

@@ -4,6 +4,7 @@
  */
 
 import type { NodeId } from "../../core/ids.ts";
+import type { OffsetRange } from "../../log/damage/integrity.ts";
 import { LeaderEpochCache } from "../../log/files/leader_epoch_cache.ts";
 import { ProducerSnapshotWriter } from "../../log/producers/producer_snapshot.ts";
 import type { Clock } from "../../platform/platform.ts";
@@ -11,7 +12,7 @@ import { INDEXES, LOG, MANIFEST, type TieredPartition } from "../catalogue/objec
 import { contentOf, type ObjectStore } from "../store/object_store.ts";
 import { joinIndexes } from "../segment_copy.ts";
 import { encodeManifest, type TieredSegment } from "../catalogue/segment_manifest.ts";
-import { lastEpoch, type OffsetRange, type SegmentInForce } from "../catalogue/segments_in_force.ts";
+import { lastEpoch, type SegmentInForce } from "../catalogue/segments_in_force.ts";
 import type { StoredSegments } from "../catalogue/stored_segments.ts";
 
 export interface LossParts {

@@ -1,10 +1,11 @@
 /** The damage of a partition in its store: repairs what can be built again, and names the rest. */
 
+import type { OffsetRange } from "../../log/damage/integrity.ts";
 import type { Logger } from "../../core/logger.ts";
 import { baseOffsetOf } from "../catalogue/object_keys.ts";
 import { DamagedObjectError } from "../store/object_store.ts";
 import type { SegmentEntry } from "../catalogue/segment_manifest.ts";
-import { gapsIn, type OffsetRange, type SegmentInForce } from "../catalogue/segments_in_force.ts";
+import { gapsIn, type SegmentInForce } from "../catalogue/segments_in_force.ts";
 import type { StoredSegments } from "../catalogue/stored_segments.ts";
 import { type RepairParts, repairSegment } from "./segment_repair.ts";
 

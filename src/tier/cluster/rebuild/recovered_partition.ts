@@ -3,13 +3,14 @@
 import { DecodeError } from "../../../core/errors.ts";
 import type { Long } from "../../../core/bytes/long.ts";
 import type { Loop } from "../../../core/work/runner.ts";
+import type { OffsetRange } from "../../../log/damage/integrity.ts";
 import { decodeProducerSnapshot } from "../../../log/producers/producer_snapshot.ts";
 import { TxnIndex } from "../../../log/segments/txn_index.ts";
 import { baseOffsetOf, INDEXES, LOG, segmentKey } from "../../catalogue/object_keys.ts";
 import { DamagedObjectError, getIfPresent, type ObjectStore } from "../../store/object_store.ts";
 import { BatchSurvey } from "../../repair/batch_survey.ts";
 import type { IndexPart, SegmentEntry, TieredSegment } from "../../catalogue/segment_manifest.ts";
-import { ANY_LINEAGE, gapsIn, type OffsetRange, segmentsInForce } from "../../catalogue/segments_in_force.ts";
+import { ANY_LINEAGE, gapsIn, segmentsInForce } from "../../catalogue/segments_in_force.ts";
 import type { StoredPartition } from "../../stored_partition.ts";
 
 export interface RecoveredPartition extends StoredPartition {
